@@ -75,10 +75,10 @@
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- JVM arguments of the test runner; profiles add to them. -->
-    <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
-    <!-- All of the JIT where races and allocations are tested. The runners of other modules end before the second compiler pays. -->
-    <test.jit/>
+    <!-- JVM arguments of the test runner. A collector with threads of its own takes the cores from those tests that run beside. -->
+    <test.jvm.arguments>-Xmx1g -XX:+UseSerialGC</test.jvm.arguments>
+    <!-- Most runners end before the second compiler pays. -->
+    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- How many test runners a module has at the same time. -->
     <test.forks>2</test.forks>
   </properties>
@@ -388,6 +388,20 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.9.0</version>
+          <executions>
+            <execution>
+              <!-- The programs in bin/ start with these and a module's own jar as their class path. -->
+              <id>class-path</id>
+              <phase>package</phase>
+              <goals>
+                <goal>copy-dependencies</goal>
+              </goals>
+              <configuration>
+                <includeScope>runtime</includeScope>
+                <outputDirectory>${project.build.directory}/lib</outputDirectory>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -402,6 +416,13 @@
           <configuration>
             <protocVersion>${protobuf.version}</protocVersion>
           </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>generate</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
       </plugins>
     </pluginManagement>

@@ -16,7 +16,6 @@
   <properties>
     <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- Here and not in the parent, or jetcd would get some of it in the tests against etcd. -->
     <grpc.version>1.85.1</grpc.version>
   </properties>
@@ -29,6 +28,31 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Its key-value store on MicroRaft. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-demo</artifactId>
+      <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <!-- What its commands need, among that another configuration of the log. -->
+          <groupId>dev.rafthttp</groupId>
+          <artifactId>rafthttp-options</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>dev.rafthttp</groupId>
+          <artifactId>rafthttp-sidecar</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>dev.rafthttp</groupId>
+          <artifactId>rafthttp-sidecar-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.xerial</groupId>
+          <artifactId>sqlite-jdbc</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -81,21 +105,9 @@
         </configuration>
       </plugin>
       <plugin>
+        <!-- The class path of bin/rafthttp-bench. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>lib</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-              <includeScope>runtime</includeScope>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -13,6 +13,11 @@
   <name>rafthttp core</name>
   <description>Codecs, queues, streams and peers: the transport's own logic, without an HTTP library.</description>
 
+  <properties>
+    <!-- All of it: what is allocated, and what races, depend on the second compiler. -->
+    <test.jit/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -71,13 +76,6 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>generate</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -14,10 +14,6 @@
   <name>rafthttp distribution</name>
   <description>What runs without a build: bin/rafthttp and all it needs but Java, in target/rafthttp-VERSION.tar.gz.</description>
 
-  <properties>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
@@ -50,6 +46,11 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <execution>
+            <!-- The archive has those of the commands. -->
+            <id>class-path</id>
+            <phase>none</phase>
+          </execution>
           <execution>
             <!-- The licences that the jars carry, where they can be read without unpacking one. -->
             <id>licenses</id>

@@ -16,7 +16,6 @@
   <properties>
     <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <!-- They take three minutes. What skips all tests skips these too. -->
@@ -121,13 +120,8 @@
         <executions>
           <execution>
             <id>class-path</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
             <configuration>
               <includeScope>test</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -13,10 +13,6 @@
   <name>rafthttp JUnit</name>
   <description>A JUnit extension that stands between the members of a Raft cluster, breaks their links, and checks that Raft held.</description>
 
-  <properties>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

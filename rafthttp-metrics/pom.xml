@@ -13,10 +13,6 @@
   <name>rafthttp metrics</name>
   <description>What a transport counts, for Prometheus and for Micrometer.</description>
 
-  <properties>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

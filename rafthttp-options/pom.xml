@@ -16,7 +16,6 @@
   <properties>
     <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
   </properties>
 
   <dependencies>

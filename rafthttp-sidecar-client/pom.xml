@@ -13,10 +13,6 @@
   <name>rafthttp sidecar client</name>
   <description>The node side of a sidecar for a Raft node in Java: messages, events and status, over jetty-client.</description>
 
-  <properties>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

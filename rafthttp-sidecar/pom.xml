@@ -16,7 +16,8 @@
   <properties>
     <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <!-- The longest of its tests wait for other processes, and all later modules wait for these tests. -->
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
@@ -120,22 +121,9 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The class path of bin/rafthttp. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- bin/rafthttp starts the commands with these and the module's own jar as its class path. -->
-            <id>class-path</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
