@@ -9,6 +9,7 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.options.LoopbackUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyReport;
@@ -62,7 +63,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private long violationsBefore;
 
     private RaftRelay(List<String> names) {
-        List<URI> free = MemberUrls.free(3 * names.size() + 1);
+        List<URI> free = LoopbackUrls.free(3 * names.size() + 1);
         for (int i = 0; i < names.size(); i++) {
             members.put(names.get(i), new MemberUrls(free.get(3 * i), free.get(3 * i + 1), free.get(3 * i + 2)));
         }

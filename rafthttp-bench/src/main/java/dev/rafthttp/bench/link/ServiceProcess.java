@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** A sidecar or a relay in its own process, and the URL of its HTTP API. */
-final class ServiceProcess implements AutoCloseable {
+public final class ServiceProcess implements AutoCloseable {
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long END_SECONDS = 10;
@@ -38,7 +38,7 @@ final class ServiceProcess implements AutoCloseable {
      *
      * @param javaOptions of the JVM, separated by spaces
      */
-    ServiceProcess(String service, List<String> options, String javaOptions) {
+    public ServiceProcess(String service, List<String> options, String javaOptions) {
         node = freeUrl();
         try {
             folder = Files.createTempDirectory("rafthttp-bench-" + service);
@@ -59,7 +59,8 @@ final class ServiceProcess implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroy, "end-" + service));
     }
 
-    static URI freeUrl() {
+    /** A URL on loopback at which nothing listens. */
+    public static URI freeUrl() {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return URI.create("http://127.0.0.1:" + socket.getLocalPort());
         } catch (IOException e) {
@@ -67,11 +68,12 @@ final class ServiceProcess implements AutoCloseable {
         }
     }
 
-    ProcessHandle handle() {
+    public ProcessHandle handle() {
         return process.toHandle();
     }
 
-    URI node() {
+    /** Where the node, or the user of a relay, reaches its API. */
+    public URI node() {
         return node;
     }
 

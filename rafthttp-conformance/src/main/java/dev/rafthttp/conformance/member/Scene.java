@@ -2,7 +2,9 @@ package dev.rafthttp.conformance.member;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +21,8 @@ public final class Scene {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
     private static final String TOKEN = "conformance";
 
-    /** Below the ports that systems give to outgoing connections. */
-    private static final int FIRST_PORT = 12_000;
+    /** Above the ports of this project's examples, and below those that systems give to outgoing connections. */
+    private static final int FIRST_PORT = 13_000;
 
     private static final int LAST_PORT = 19_999;
 
@@ -154,16 +156,27 @@ public final class Scene {
     private static int freePort() {
         for (int tries = 0; tries < 100; tries++) {
             int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT);
-            if (isFree(port)) {
+            if (claim(port)) {
                 return port;
             }
         }
         throw new IllegalStateException("no port from " + FIRST_PORT + " to " + LAST_PORT + " is free");
     }
 
-    private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return socket.isBound();
+    /**
+     * Takes a port for about a minute, so that no other search of any process finds it. A connection that is closed on this side first
+     * leaves the port in the state TIME_WAIT. Only a server that sets SO_REUSEADDR can have it then, as those of Java and Go do.
+     */
+    static boolean claim(int port) {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocket listener = new ServerSocket()) {
+            listener.setReuseAddress(false);
+            listener.bind(new InetSocketAddress(loopback, port), 1);
+            listener.setReuseAddress(true);
+            try (Socket client = new Socket(loopback, port);
+                    Socket closedFirst = listener.accept()) {
+                return closedFirst.isConnected() && client.isConnected();
+            }
         } catch (IOException taken) {
             return false;
         }

@@ -8,6 +8,7 @@ import dev.rafthttp.demo.store.MemoryDisk;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.options.LoopbackUrls;
 import dev.rafthttp.sidecar.cluster.ClusterPage;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.net.URI;
@@ -35,8 +36,6 @@ public final class KvCluster implements AutoCloseable {
     /** Any ID except 0 would do, because there is no other cluster. */
     private static final ClusterId CLUSTER = new ClusterId(0xdeb0);
 
-    private static final String LOOPBACK = "127.0.0.1";
-
     private final RaftGroup group;
     private final SortedMap<MemberId, URI> peerUrls;
     private final TransportFactory transports;
@@ -56,22 +55,20 @@ public final class KvCluster implements AutoCloseable {
     public KvCluster(int size, TransportFactory transports, long seed, boolean serving) {
         List<MemberId> members =
                 LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList();
-        List<Integer> ports = FreePorts.take(2 * size + 1);
+        List<URI> free = LoopbackUrls.free(2 * size + 1);
         this.group = RaftGroup.of(CLUSTER, members);
-        this.peerUrls = urls(members, ports.subList(0, size));
-        this.kvUrls = serving ? urls(members, ports.subList(size, 2 * size)) : Collections.emptySortedMap();
-        this.page = serving
-                ? Optional.of(new ClusterPage(URI.create("http://" + LOOPBACK + ":" + ports.get(2 * size)), CLUSTER))
-                : Optional.empty();
+        this.peerUrls = urls(members, free.subList(0, size));
+        this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
+        this.page = serving ? Optional.of(new ClusterPage(free.get(2 * size), CLUSTER)) : Optional.empty();
         this.transports = transports;
         this.random = new Random(seed);
         members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
     }
 
-    private static SortedMap<MemberId, URI> urls(List<MemberId> members, List<Integer> ports) {
+    private static SortedMap<MemberId, URI> urls(List<MemberId> members, List<URI> free) {
         SortedMap<MemberId, URI> urls = new TreeMap<>();
         for (int i = 0; i < members.size(); i++) {
-            urls.put(members.get(i), URI.create("http://" + LOOPBACK + ":" + ports.get(i)));
+            urls.put(members.get(i), free.get(i));
         }
         return urls;
     }
