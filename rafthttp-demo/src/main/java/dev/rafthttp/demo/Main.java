@@ -45,8 +45,7 @@ public final class Main {
                 environment,
                 out,
                 err,
-                mistakes -> List.of(
-                        new DemoCommand(transports, mistakes, out, stop), new NodeCommand(mistakes, err, stop)));
+                mistakes -> List.of(new DemoCommand(transports, mistakes, out, stop), new NodeCommand(mistakes, stop)));
     }
 
     private static RaftTransport overHttp(

@@ -1,6 +1,6 @@
 package dev.rafthttp.options;
 
-/** Thrown if a command cannot run, for a reason that its user can remove. */
+/** Thrown if a command cannot run, or go on, for a reason that its user can remove. {@link Commands} prints the reason. */
 public class CannotRunException extends RuntimeException {
     /** @param message names the value, and what is wrong with it */
     public CannotRunException(String message) {
@@ -10,5 +10,10 @@ public class CannotRunException extends RuntimeException {
     /** @param message names the value, and what is wrong with it */
     public CannotRunException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    /** The status with which the command ends. */
+    public int exitStatus() {
+        return 1;
     }
 }

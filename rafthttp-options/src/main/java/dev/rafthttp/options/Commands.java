@@ -94,6 +94,10 @@ public final class Commands {
                         wrong.mistakes().forEach(line -> err.println(name(command.getCommandSpec()) + ": " + line));
                         return CommandLine.ExitCode.USAGE;
                     }
+                    if (failure instanceof CannotRunException cannot) {
+                        err.println(name(command.getCommandSpec()) + ": " + cannot.getMessage());
+                        return cannot.exitStatus();
+                    }
                     throw failure;
                 })
                 .setExecutionStrategy(parsed -> {

@@ -1,6 +1,5 @@
 package dev.rafthttp.options;
 
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -8,19 +7,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** A command that runs until it is told to stop. */
 public abstract class ServiceCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceCommand.class);
 
     private final Mistakes mistakes;
-    private final PrintStream err;
     private final CountDownLatch stop;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private LogOptions log;
@@ -29,9 +22,8 @@ public abstract class ServiceCommand implements Callable<Integer> {
      * @param mistakes the mistakes found so far
      * @param stop ends the command when it is counted down
      */
-    protected ServiceCommand(Mistakes mistakes, PrintStream err, CountDownLatch stop) {
+    protected ServiceCommand(Mistakes mistakes, CountDownLatch stop) {
         this.mistakes = mistakes;
-        this.err = err;
         this.stop = stop;
     }
 
@@ -71,15 +63,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
         LogNames names = new LogNames();
         Supplier<Service> checked = check(mistakes, names);
         logs.apply(names);
-        try {
-            return run(checked.get());
-        } catch (CannotRunException e) {
-            err.println(spec.qualifiedName() + ": " + e.getMessage());
-            return 1;
-        }
-    }
-
-    private int run(Service service) throws InterruptedException {
+        Service service = checked.get();
         try (service) {
             service.start();
             stop.await();

@@ -80,14 +80,14 @@ public final class Main {
                 out,
                 err,
                 mistakes -> List.of(
-                        new SidecarCommand(mistakes, err, stop),
+                        new SidecarCommand(mistakes, stop),
                         new RelayCommand(mistakes, out, err, stop),
-                        new TapCommand(mistakes, out, err, stop),
+                        new TapCommand(mistakes, out, stop),
                         new DecodeCommand(mistakes, System.in, out, err),
-                        new RecordCommand(mistakes, err, stop),
+                        new RecordCommand(mistakes, stop),
                         new CheckCommand(mistakes, out, err),
                         new ReplayCommand(mistakes, out, err, stop),
-                        new VerifyNodeCommand(mistakes, out, err, stop),
+                        new VerifyNodeCommand(mistakes, out, stop),
                         new MemberIdCommand(mistakes, out)));
     }
 }

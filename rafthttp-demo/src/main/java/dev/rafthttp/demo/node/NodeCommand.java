@@ -1,18 +1,13 @@
 package dev.rafthttp.demo.node;
 
 import dev.rafthttp.demo.command.StopSignal;
-import dev.rafthttp.options.CannotRunException;
 import dev.rafthttp.options.Commands;
 import dev.rafthttp.options.LogNames;
 import dev.rafthttp.options.Logs;
 import dev.rafthttp.options.Mistakes;
-import java.io.PrintStream;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code rafthttp node}: runs one member in a process of its own. */
 @Command(
@@ -26,19 +21,14 @@ import picocli.CommandLine.Spec;
         })
 public final class NodeCommand implements Callable<Integer> {
     private final Mistakes mistakes;
-    private final PrintStream err;
     private final StopSignal stop;
-
-    @Spec
-    private CommandSpec spec;
 
     @Mixin
     private NodeFlags flags;
 
     /** @param mistakes the mistakes in the options that were found so far */
-    public NodeCommand(Mistakes mistakes, PrintStream err, StopSignal stop) {
+    public NodeCommand(Mistakes mistakes, StopSignal stop) {
         this.mistakes = mistakes;
-        this.err = err;
         this.stop = stop;
     }
 
@@ -51,17 +41,10 @@ public final class NodeCommand implements Callable<Integer> {
         try (NodeProcess process = new NodeProcess(options, stop)) {
             process.start();
             stop.await();
-            return process.failure().map(this::tell).orElse(CommandLine.ExitCode.OK);
-        } catch (CannotRunException why) {
-            return tell(why);
+            process.failure().ifPresent(why -> {
+                throw why;
+            });
+            return 0;
         }
-    }
-
-    /** Prints why the member cannot run. Returns the exit status. */
-    private int tell(CannotRunException why) {
-        err.println(spec.qualifiedName() + ": " + why.getMessage());
-        return why instanceof RemovedFromClusterException
-                ? RemovedFromClusterException.EXIT_STATUS
-                : CommandLine.ExitCode.SOFTWARE;
     }
 }

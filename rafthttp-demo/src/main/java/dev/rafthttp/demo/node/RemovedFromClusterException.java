@@ -6,10 +6,12 @@ import dev.rafthttp.options.CannotRunException;
 
 /** The member has been removed from its cluster. It stops, and must not be started again. */
 final class RemovedFromClusterException extends CannotRunException {
-    /** The process's exit status. */
-    static final int EXIT_STATUS = 3;
-
     RemovedFromClusterException(MemberId member, RemovedMemberException why) {
         super("member " + member + " was removed from its cluster: " + why.getMessage(), why);
+    }
+
+    @Override
+    public int exitStatus() {
+        return 3;
     }
 }

@@ -4,7 +4,6 @@ import dev.rafthttp.options.Commands;
 import dev.rafthttp.options.LogNames;
 import dev.rafthttp.options.Mistakes;
 import dev.rafthttp.options.ServiceCommand;
-import java.io.PrintStream;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
@@ -25,8 +24,8 @@ public final class SidecarCommand extends ServiceCommand {
      * @param mistakes the mistakes found so far
      * @param stop ends the command when it is counted down
      */
-    public SidecarCommand(Mistakes mistakes, PrintStream err, CountDownLatch stop) {
-        super(mistakes, err, stop);
+    public SidecarCommand(Mistakes mistakes, CountDownLatch stop) {
+        super(mistakes, stop);
     }
 
     @Override

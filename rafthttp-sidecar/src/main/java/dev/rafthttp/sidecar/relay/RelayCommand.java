@@ -36,7 +36,7 @@ public final class RelayCommand extends ServiceCommand {
      * @param stop ends the command when it is counted down
      */
     public RelayCommand(Mistakes mistakes, PrintStream out, PrintStream err, CountDownLatch stop) {
-        super(mistakes, err, stop);
+        super(mistakes, stop);
         this.out = out;
         this.err = err;
         this.stop = stop;

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.tap;
 
+import dev.rafthttp.options.CannotRunException;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.tls.TrustedCa;
@@ -21,9 +22,15 @@ import org.jspecify.annotations.Nullable;
  * response.
  */
 public final class TapClient implements AutoCloseable {
+    private final URI node;
     private final SidecarHttp http;
     private final Map<String, String> headers;
     private final StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+
+    /** What is done with the lines of a response. */
+    public interface ResponseReader {
+        void read(InputStream lines) throws IOException;
+    }
 
     /**
      * @param node {@code http(s)://HOST:PORT} or {@code unix:/PATH}
@@ -31,6 +38,7 @@ public final class TapClient implements AutoCloseable {
      * @param json whether to request JSON instead of text
      */
     TapClient(URI node, Optional<TokenFile> token, Optional<TrustedCa> trusted, boolean json) {
+        this.node = node;
         http = new SidecarHttp(node, token, trusted);
         http.start();
         headers = Map.of(HttpHeader.ACCEPT.asString(), json ? "application/json" : "text/plain");
@@ -44,12 +52,22 @@ public final class TapClient implements AutoCloseable {
     }
 
     /**
-     * Begins to read the response, which has a line per message.
+     * Reads the response, which has a line per message, until the command is told to stop.
      *
-     * @throws IOException if the request fails
+     * @param stop reaches 0 when the command is told to stop
+     * @param reader is called when the response begins
+     * @throws CannotRunException if the request or the reader fails, or the other side ends the response
      */
-    public InputStream open() throws IOException, InterruptedException {
-        return http.get(Tap.PATH + query, headers);
+    public void read(CountDownLatch stop, ResponseReader reader) throws InterruptedException {
+        closeAt(stop);
+        try (InputStream lines = http.get(Tap.PATH + query, headers)) {
+            reader.read(lines);
+            throw new IOException("the sidecar or relay has ended");
+        } catch (IOException e) {
+            if (stop.getCount() > 0) {
+                throw new CannotRunException(node + ": " + e.getMessage(), e);
+            }
+        }
     }
 
     /** Copies lines while they arrive, until the other side ends them. */
@@ -61,8 +79,8 @@ public final class TapClient implements AutoCloseable {
         }
     }
 
-    /** Closes the client when a command is told to stop. */
-    public void closeAt(CountDownLatch stop) {
+    /** Closes the client when the command is told to stop. */
+    private void closeAt(CountDownLatch stop) {
         Thread watch = new Thread(
                 () -> {
                     try {

@@ -6,8 +6,6 @@ import dev.rafthttp.options.LogOptions;
 import dev.rafthttp.options.Mistakes;
 import dev.rafthttp.options.Values;
 import dev.rafthttp.raftpb.MessageType;
-import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -33,7 +31,6 @@ public final class TapCommand implements Callable<Integer> {
 
     private final Mistakes mistakes;
     private final PrintStream out;
-    private final PrintStream err;
     private final CountDownLatch stop;
 
     @Mixin
@@ -58,10 +55,9 @@ public final class TapCommand implements Callable<Integer> {
      * @param mistakes the mistakes in the options that were found so far
      * @param stop ends the command when it reaches 0
      */
-    public TapCommand(Mistakes mistakes, PrintStream out, PrintStream err, CountDownLatch stop) {
+    public TapCommand(Mistakes mistakes, PrintStream out, CountDownLatch stop) {
         this.mistakes = mistakes;
         this.out = out;
-        this.err = err;
         this.stop = stop;
     }
 
@@ -75,17 +71,8 @@ public final class TapCommand implements Callable<Integer> {
             client.filter("from", from);
             client.filter("to", to);
             client.filter("type", type);
-            client.closeAt(stop);
-            try (InputStream lines = client.open()) {
-                TapClient.copy(lines, out);
-            }
-            throw new IOException("the sidecar or relay has ended");
-        } catch (IOException e) {
-            if (stop.getCount() == 0) {
-                return 0;
-            }
-            err.println("rafthttp tap: " + source + ": " + e.getMessage());
-            return 1;
+            client.read(stop, lines -> TapClient.copy(lines, out));
+            return 0;
         }
     }
 }

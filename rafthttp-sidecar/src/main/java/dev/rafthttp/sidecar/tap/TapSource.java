@@ -51,10 +51,4 @@ public final class TapSource {
     private static URI address(String text) {
         return text.startsWith(SidecarAddress.UNIX + ":") ? SidecarAddress.unix(text) : HttpUrl.parsePeer(text);
     }
-
-    /** The URL, as given. */
-    @Override
-    public String toString() {
-        return node;
-    }
 }

@@ -8,9 +8,6 @@ import dev.rafthttp.options.Mistakes;
 import dev.rafthttp.options.Values;
 import dev.rafthttp.sidecar.tap.TapClient;
 import dev.rafthttp.sidecar.tap.TapSource;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -37,7 +34,6 @@ public final class RecordCommand implements Callable<Integer> {
     private static final long USUAL_BYTES = 1L << 30;
 
     private final Mistakes mistakes;
-    private final PrintStream err;
     private final CountDownLatch stop;
 
     @Mixin
@@ -62,9 +58,8 @@ public final class RecordCommand implements Callable<Integer> {
      * @param mistakes the mistakes found so far
      * @param stop ends the command when it reaches 0
      */
-    public RecordCommand(Mistakes mistakes, PrintStream err, CountDownLatch stop) {
+    public RecordCommand(Mistakes mistakes, CountDownLatch stop) {
         this.mistakes = mistakes;
-        this.err = err;
         this.stop = stop;
     }
 
@@ -77,19 +72,13 @@ public final class RecordCommand implements Callable<Integer> {
         Optional<Path> path = Values.path("FILE", file, "a file to write", mistakes);
         long most = maxBytes == null ? USUAL_BYTES : LimitOptions.size(MAX_BYTES, maxBytes, USUAL_BYTES, mistakes);
         try (TapClient client = source.connect(true, mistakes)) {
-            client.closeAt(stop);
-            // The file begins when the first message can come, so that others can wait for it.
-            try (InputStream messages = client.open();
-                    TraceWriter trace = new TraceWriter(path.orElseThrow(), most)) {
-                TapClient.copy(messages, trace);
-            }
-            throw new IOException("the sidecar or relay has ended");
-        } catch (IOException e) {
-            if (stop.getCount() == 0) {
-                return 0;
-            }
-            err.println("rafthttp record: " + source + ": " + e.getMessage());
-            return 1;
+            client.read(stop, messages -> {
+                // The file begins when the first message can come, so that others can wait for it.
+                try (TraceWriter trace = new TraceWriter(path.orElseThrow(), most)) {
+                    TapClient.copy(messages, trace);
+                }
+            });
+            return 0;
         }
     }
 }

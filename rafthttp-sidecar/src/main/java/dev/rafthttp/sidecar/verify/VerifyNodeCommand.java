@@ -53,7 +53,6 @@ public final class VerifyNodeCommand implements Callable<Integer> {
 
     private final Mistakes mistakes;
     private final PrintStream out;
-    private final PrintStream err;
     private final CountDownLatch stop;
 
     @Mixin
@@ -87,10 +86,9 @@ public final class VerifyNodeCommand implements Callable<Integer> {
      * @param mistakes the mistakes found so far
      * @param stop ends the command when it reaches 0
      */
-    public VerifyNodeCommand(Mistakes mistakes, PrintStream out, PrintStream err, CountDownLatch stop) {
+    public VerifyNodeCommand(Mistakes mistakes, PrintStream out, CountDownLatch stop) {
         this.mistakes = mistakes;
         this.out = out;
-        this.err = err;
         this.stop = stop;
     }
 
@@ -124,14 +122,11 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         try (Stage stage = new Stage(options, longest, many)) {
             stage.start();
             return verify(stage, options, chosen);
-        } catch (CannotRunException e) {
-            err.println("rafthttp verify-node: " + e.getMessage());
         } catch (InterruptedException e) {
-            err.println("rafthttp verify-node: told to stop");
+            throw new CannotRunException("told to stop", e);
         } finally {
             stopper.interrupt();
         }
-        return 1;
     }
 
     private Thread interruptAtStop(Thread command) {
