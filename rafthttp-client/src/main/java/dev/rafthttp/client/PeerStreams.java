@@ -8,6 +8,7 @@ import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.runtime.Handover;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -36,7 +37,7 @@ final class PeerStreams implements StreamControl {
         PeerConnections connections = peers.connections(id);
         Optional<StreamDialer> dialer = connections == null ? Optional.empty() : connections.dialer(type);
         if (dialer.isPresent() && peers.isRunning()) {
-            environment.executor().execute(dialer.get()::dial);
+            Handover.give(dialer.get()::dial, environment.executor());
         } else {
             environment
                     .coupler()

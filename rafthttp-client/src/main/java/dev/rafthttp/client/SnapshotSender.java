@@ -55,15 +55,24 @@ final class SnapshotSender {
             delivery.failed(cause);
             return unsent(database, cause);
         }
-        OutboundSnapshot snapshot = new OutboundSnapshot(
-                peer.id(),
-                message,
-                database,
-                size,
-                delivery,
-                environment.executor(),
-                request(delivery),
-                underWay::remove);
+        OutboundSnapshot snapshot;
+        try {
+            snapshot = new OutboundSnapshot(
+                    peer.id(),
+                    message,
+                    database,
+                    size,
+                    delivery,
+                    environment.executor(),
+                    request(delivery),
+                    underWay::remove);
+        } catch (RuntimeException | Error e) {
+            // Raft sends the peer nothing else until it is told how the snapshot ended.
+            PeerUnreachableException cause =
+                    new PeerUnreachableException("the snapshot to peer " + peer.id() + " cannot be sent: " + e, e);
+            delivery.failed(cause);
+            return unsent(database, cause);
+        }
         underWay.add(snapshot);
         CompletionStage<Void> outcome = snapshot.send();
         if (closed) {

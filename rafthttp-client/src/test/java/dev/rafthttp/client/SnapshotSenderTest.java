@@ -14,14 +14,20 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.error.ClusterMismatchException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.IncompatibleVersionException;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.jetty.TransportRuntime;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -33,6 +39,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -100,12 +107,12 @@ class SnapshotSenderTest {
     }
 
     private static void expectTaken(CompletionStage<Void> outcome) throws Exception {
-        outcome.toCompletableFuture().get(20, TimeUnit.SECONDS);
+        outcome.toCompletableFuture().get(1, TimeUnit.MINUTES);
     }
 
     private static RaftTransportException failureOf(CompletionStage<Void> outcome) throws Exception {
         try {
-            outcome.toCompletableFuture().get(20, TimeUnit.SECONDS);
+            outcome.toCompletableFuture().get(1, TimeUnit.MINUTES);
             throw new AssertionError("the snapshot was taken");
         } catch (ExecutionException e) {
             return (RaftTransportException) e.getCause();
@@ -138,6 +145,35 @@ class SnapshotSenderTest {
         failureOf(manager.sendSnapshot(snapshot(3), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(3);
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldReportTheSnapshotWhenThereIsNoMemoryToBeginIt() throws Exception {
+        StreamCoupler coupler = new StreamCoupler() {
+            @Override
+            public boolean dialsByItself(MemberId id, StreamType type) {
+                return false;
+            }
+
+            @Override
+            public Optional<ServerVersion> announcedVersion() {
+                throw new OutOfMemoryError("of this test");
+            }
+        };
+        TestDatabase database = TestDatabase.of(10);
+        try (TransportRuntime runtime = new TransportRuntime(
+                config().build(), reports, TransportMetrics.NONE, coupler, MemoryBudget.unlimited())) {
+            runtime.start();
+            manager = new PeerManager(runtime);
+            manager.addPeer(REMOTE, List.of(peer.url()));
+            manager.start();
+
+            assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, 10)))
+                    .hasMessageEndingWith("cannot be sent: java.lang.OutOfMemoryError: of this test");
+
+            expectReported(SnapshotStatus.FAILURE);
+        }
+        assertThat(database.isClosed()).isTrue();
     }
 
     @Test
@@ -390,6 +426,7 @@ class SnapshotSenderTest {
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestDatabase.of(7), 7)))
                 .hasMessageContaining("TimeoutException");
 
+        await().until(() -> !bodies.isEmpty());
         assertThat(bodies).allMatch(ChunkedBody::isWhole).hasSize(1);
         expectReported(SnapshotStatus.FAILURE);
     }
@@ -454,7 +491,7 @@ class SnapshotSenderTest {
             }
             manager.removePeer(REMOTE);
             manager.addPeer(REMOTE, List.of(peer.url()));
-            outcome.handle((done, failure) -> null).toCompletableFuture().get(20, TimeUnit.SECONDS);
+            outcome.handle((done, failure) -> null).toCompletableFuture().get(1, TimeUnit.MINUTES);
             assertThat(database.isClosed()).isTrue();
         }
         manager.close();

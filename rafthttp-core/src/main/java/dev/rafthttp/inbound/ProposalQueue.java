@@ -5,6 +5,7 @@ import dev.rafthttp.codec.DecodedSize;
 import dev.rafthttp.queue.SendQueue;
 import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.runtime.Handover;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -105,10 +106,12 @@ public final class ProposalQueue {
     /** Continues after Raft has taken the proposal that it held. On the executor, because this thread is Raft's. */
     private void resume() {
         try {
-            executor.execute(() -> {
-                draining.set(false);
-                drainIfIdle();
-            });
+            Handover.give(
+                    () -> {
+                        draining.set(false);
+                        drainIfIdle();
+                    },
+                    executor);
         } catch (RuntimeException | Error e) {
             // The thread that offers the next proposal will give them to Raft.
             draining.set(false);

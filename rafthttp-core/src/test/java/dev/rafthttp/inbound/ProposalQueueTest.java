@@ -142,4 +142,30 @@ class ProposalQueueTest {
         assertThat(raft.processed).isEmpty();
         assertThat(raft.dropped).containsExactly(proposal(1));
     }
+
+    /** Jetty's pool does so when there is no memory for another thread. */
+    @Test
+    void shouldKeepTheOrderWhenAnExecutorRunsATaskThatItSeemedToRefuse() {
+        Queue<Runnable> refused = new ArrayDeque<>();
+        ProposalQueue unlucky = new ProposalQueue(
+                3,
+                1 << 20,
+                task -> {
+                    refused.add(task);
+                    throw new OutOfMemoryError("of this test");
+                },
+                raft);
+        CompletableFuture<Void> first = raft.hold();
+        unlucky.offer(proposal(1));
+        first.complete(null);
+        raft.before = () -> {
+            raft.before = () -> {};
+            unlucky.offer(proposal(3));
+            refused.remove().run();
+        };
+
+        unlucky.offer(proposal(2));
+
+        assertThat(raft.processed).containsExactly(proposal(1), proposal(2), proposal(3));
+    }
 }

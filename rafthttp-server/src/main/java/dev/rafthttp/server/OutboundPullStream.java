@@ -51,8 +51,8 @@ final class OutboundPullStream implements StreamSink, Callback {
         write.set(completion);
         try {
             answer.write(false, piece, this);
-        } catch (RuntimeException e) {
-            // Jetty itself has ended the request, because of its connection.
+        } catch (RuntimeException | Error e) {
+            // Jetty itself has ended the request, because of its connection; or there is no memory for the write.
             failed(e);
         }
     }

@@ -68,6 +68,11 @@ final class ServletStreamRequest implements StreamRequest {
         } catch (IOException e) {
             LOG.debug("peer {} was gone before its {} stream was open", peer.id(), type.label(), e);
             Exchanges.complete(exchange);
+        } catch (RuntimeException | Error e) {
+            // The caller logs it. The peer must not wait for a stream that nobody writes.
+            endPoint().close();
+            Exchanges.complete(exchange);
+            throw e;
         }
     }
 
@@ -136,8 +141,10 @@ final class ServletStreamRequest implements StreamRequest {
             guard.refuse((HttpServletRequest) exchange.getRequest(), response(), refused);
         } catch (IOException e) {
             LOG.debug("peer {} was gone before it got the answer {}", peer.id(), refused.refusal(), e);
+        } finally {
+            // Also if there is no memory for the answer. The connection is then closed.
+            Exchanges.complete(exchange);
         }
-        Exchanges.complete(exchange);
     }
 
     private HttpServletResponse response() {

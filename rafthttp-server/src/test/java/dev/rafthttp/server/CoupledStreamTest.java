@@ -1,6 +1,7 @@
 package dev.rafthttp.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
@@ -12,17 +13,20 @@ import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.server.ScriptedPeer.Answer;
 import dev.rafthttp.server.ScriptedPeer.Request;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +43,16 @@ class CoupledStreamTest {
     private static final class Coupler implements StreamCoupler {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
+        private volatile @Nullable Error failure;
+
+        @Override
+        public Optional<ServerVersion> announcedVersion() {
+            Error thrown = failure;
+            if (thrown != null) {
+                throw thrown;
+            }
+            return Optional.empty();
+        }
 
         @Override
         public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
@@ -115,6 +129,19 @@ class CoupledStreamTest {
             assertThat(answer.header("X-Server-Version")).isEqualTo("3.6.0");
         }
         awaitEvents("requested message OUTBOUND");
+    }
+
+    @Test
+    void shouldCutTheConnectionWhenThereIsNoMemoryToOpenTheStream() throws Exception {
+        Error failure = new OutOfMemoryError("of this test");
+        try (ScriptedPeer reader = asking(StreamType.MSGAPP)) {
+            StreamCoupler.StreamRequest request = coupler.next();
+            coupler.failure = failure;
+
+            assertThatThrownBy(request::accept).isSameAs(failure);
+
+            assertThat(reader.isCut()).isTrue();
+        }
     }
 
     @Test

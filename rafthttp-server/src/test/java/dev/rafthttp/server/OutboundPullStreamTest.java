@@ -17,9 +17,13 @@ import org.junit.jupiter.api.Test;
 class OutboundPullStreamTest {
     private final List<String> events = new ArrayList<>();
     private Runnable atTheCut = () -> {};
+    private Runnable inTheWrite = () -> {};
     private final OutboundPullStream stream = new OutboundPullStream(
             Doing.as(AsyncContext.class, (method, given) -> events.add(method)),
-            Doing.as(Response.class, (method, given) -> null),
+            Doing.as(Response.class, (method, given) -> {
+                inTheWrite.run();
+                return null;
+            }),
             Doing.as(EndPoint.class, (method, given) -> {
                 atTheCut.run();
                 events.add("cut");
@@ -58,5 +62,17 @@ class OutboundPullStreamTest {
         stream.failed(new IOException("cut"));
 
         assertThat(events).containsExactly("cut", "complete", "not written");
+    }
+
+    @Test
+    void shouldCompleteTheRequestWhenThereIsNoMemoryToWrite() {
+        inTheWrite = () -> {
+            throw new OutOfMemoryError("of this test");
+        };
+        stream.write(ByteBuffer.allocate(1), completion);
+
+        stream.close(new IOException("not written"));
+
+        assertThat(events).containsExactly("not written", "cut", "complete");
     }
 }

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
@@ -141,13 +140,14 @@ public final class PeerAddresses implements SocketAddressResolver {
                 isLookedUp = true;
                 timeout = known.isEmpty() ? patience : silence;
             }
-            dial.timer = scheduler.schedule(() -> silent(dial), timeout.toMillis(), TimeUnit.MILLISECONDS);
-            if (isFirst) {
-                try {
+            try {
+                dial.timer = scheduler.schedule(() -> silent(dial), timeout.toMillis(), TimeUnit.MILLISECONDS);
+                if (isFirst) {
                     executor.execute(this::lookUp);
-                } catch (RejectedExecutionException closing) {
-                    answered(List.of(), closing);
                 }
+            } catch (RuntimeException | Error e) {
+                // The pool has stopped, or there is no memory. Without an answer, nobody would look the name up again.
+                answered(List.of(), e);
             }
         }
 

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.util.Promise;
@@ -35,8 +36,10 @@ class PeerAddressesTest {
     /** Lookups that have not got their thread yet, or whose name server is silent. */
     private final Queue<Runnable> lookups = new ArrayDeque<>();
 
+    private Executor pool = lookups::add;
+
     private final ManualScheduler time = new ManualScheduler();
-    private final PeerAddresses addresses = new PeerAddresses(this::lookUp, lookups::add, time, PATIENCE);
+    private final PeerAddresses addresses = new PeerAddresses(this::lookUp, task -> pool.execute(task), time, PATIENCE);
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "10.0.12.200", "[::1]", "[fe80::1:2]", "[::ffff:10.0.0.1]"})
@@ -174,6 +177,22 @@ class PeerAddressesTest {
         answer();
 
         assertThat(dial.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
+    }
+
+    @Test
+    void shouldAskAgainForTheNextDialWhenThereWasNoMemoryToAsk() {
+        records.put("etcd-0", "10.0.0.1");
+        OutOfMemoryError noMemory = new OutOfMemoryError("of this test");
+        pool = task -> {
+            throw noMemory;
+        };
+        Dial before = dial("etcd-0");
+        pool = lookups::add;
+        Dial after = dial("etcd-0");
+        answer();
+
+        assertThat(before.failure).isSameAs(noMemory);
+        assertThat(after.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
     }
 
     @Test

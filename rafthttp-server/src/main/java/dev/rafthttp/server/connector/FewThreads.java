@@ -1,5 +1,6 @@
 package dev.rafthttp.server.connector;
 
+import dev.rafthttp.runtime.Handover;
 import java.io.Closeable;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -42,7 +43,7 @@ final class FewThreads implements Executor {
         }
         Worker worker = new Worker();
         try {
-            executor.execute(worker);
+            Handover.give(worker, executor);
         } catch (RejectedExecutionException stopped) {
             worker.close();
         } catch (Error e) {

@@ -6,6 +6,7 @@ import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class FewThreadsTest {
@@ -55,6 +56,31 @@ class FewThreadsTest {
         threads.get(0).run();
 
         assertThat(done).containsExactly("task 1");
+    }
+
+    /** Jetty's pool does so when there is no memory for another thread. */
+    @Test
+    void shouldTakeNoMoreThreadsWhenThePoolRunsATaskThatItSeemedToRefuse() {
+        AtomicBoolean isMemoryShort = new AtomicBoolean(true);
+        FewThreads unlucky = new FewThreads(
+                task -> {
+                    threads.add(task);
+                    if (isMemoryShort.get()) {
+                        throw new OutOfMemoryError("of this test");
+                    }
+                },
+                2);
+        unlucky.execute(() -> done.add("first"));
+        isMemoryShort.set(false);
+        threads.remove(0).run();
+
+        for (int i = 0; i < 5; i++) {
+            unlucky.execute(() -> done.add("next"));
+        }
+
+        assertThat(threads).hasSize(2);
+        threads.forEach(Runnable::run);
+        assertThat(done).hasSize(6).startsWith("first");
     }
 
     /** A task that a pool closes when it does not run it. */

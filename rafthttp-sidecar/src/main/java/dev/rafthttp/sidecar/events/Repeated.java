@@ -79,8 +79,16 @@ public final class Repeated<S, T> {
             }
             untold.put(subject, new Untold<>(0, some.last()));
         }
-        told.tell(subject, some.count(), total, some.last());
-        later.run(() -> tell(subject, later), intervalMillis);
+        try {
+            told.tell(subject, some.count(), total, some.last());
+            later.run(() -> tell(subject, later), intervalMillis);
+        } catch (RuntimeException | Error e) {
+            // Nothing will call this method for the subject. So its next occurrence counts as a first one.
+            synchronized (this) {
+                untold.remove(subject);
+            }
+            throw e;
+        }
     }
 
     /** How many occurrences there were, by subject. */

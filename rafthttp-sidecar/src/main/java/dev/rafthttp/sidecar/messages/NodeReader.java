@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.sidecar.http.ConnectionWatch;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
@@ -109,7 +110,7 @@ final class NodeReader implements Callback {
 
     private void handOver() {
         try {
-            executor.execute(drainTask);
+            Handover.give(drainTask, executor);
         } catch (RuntimeException | Error e) {
             abort(e);
         }
@@ -155,7 +156,7 @@ final class NodeReader implements Callback {
                 }
                 lastWriteNanos = System.nanoTime();
                 if (--left == 0) {
-                    executor.execute(drainTask);
+                    Handover.give(drainTask, executor);
                     return;
                 }
                 piece = prepare();

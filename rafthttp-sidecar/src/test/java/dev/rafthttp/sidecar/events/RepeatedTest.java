@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -48,5 +49,19 @@ class RepeatedTest {
 
         assertThat(told).containsExactly("a 1 of 2, last 2");
         assertThat(repeated.totals()).isEqualTo(Map.of("a", 2L));
+    }
+
+    @Test
+    void shouldTellTheNextAtOnceWhenTheFirstCouldNotBeTold() {
+        OutOfMemoryError failure = new OutOfMemoryError("of this test");
+        Repeated.Later broken = (task, millis) -> {
+            throw failure;
+        };
+        assertThatThrownBy(() -> repeated.add("a", 1, broken)).isSameAs(failure);
+        told.clear();
+
+        add("a", 2);
+
+        assertThat(told).containsExactly("a 1 of 2, last 2");
     }
 }

@@ -316,7 +316,8 @@ final class Coupling {
             try {
                 next.run();
                 tellListener();
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
+                // If an error left this method, no thread would ever handle an event of this link again.
                 LOG.error("an event of {} failed; its streams may stay closed until they are asked for again", link, e);
             }
         } while (waiting.decrementAndGet() != 0);

@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Two halves of one stream, in each of the three places of a relay. Events are fed by hand, in any order they may come in. */
@@ -26,6 +27,10 @@ class CouplingTest {
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private final List<Duration> pauses = new ArrayList<>();
     private final List<String> told = new ArrayList<>();
+
+    /** Thrown by the next dial or accept. */
+    private @Nullable Error failure;
+
     private final Coupling.Listener listener = new Coupling.Listener() {
         @Override
         public void attached(Link link) {
@@ -63,6 +68,15 @@ class CouplingTest {
         return coupling(true, true);
     }
 
+    private void done(String action) {
+        log.add(action);
+        Error thrown = failure;
+        failure = null;
+        if (thrown != null) {
+            throw thrown;
+        }
+    }
+
     private Coupling.End end(String name, boolean dialled) {
         return new Coupling.End() {
             @Override
@@ -72,7 +86,7 @@ class CouplingTest {
 
             @Override
             public void dial() {
-                log.add("dial " + name);
+                done("dial " + name);
             }
 
             @Override
@@ -86,7 +100,7 @@ class CouplingTest {
         return new StreamRequest() {
             @Override
             public void accept() {
-                log.add("accept " + name);
+                done("accept " + name);
             }
 
             @Override
@@ -161,6 +175,19 @@ class CouplingTest {
         coupling.sourceOpened();
 
         assertDone("dial source", "accept again");
+    }
+
+    @Test
+    void shouldHandleTheNextEventsWhenOneRunsOutOfMemory() {
+        Coupling coupling = alone();
+        failure = new OutOfMemoryError("of this test");
+        coupling.sinkAsked(request("b"));
+        coupling.sourceRefused(new PeerUnreachableException("not dialled"));
+
+        coupling.sinkAsked(request("again"));
+        coupling.sourceOpened();
+
+        assertDone("dial source", "refuse b: not dialled", "close sink", "dial source", "accept again");
     }
 
     @Test
