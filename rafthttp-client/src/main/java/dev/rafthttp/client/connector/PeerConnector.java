@@ -4,6 +4,7 @@ import dev.rafthttp.jetty.ReadyEndPoint;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.tls.MemberBinding;
 import java.io.IOException;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectableChannel;
@@ -11,6 +12,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -136,6 +138,29 @@ final class PeerConnector extends ClientConnector {
         }
     }
 
+    /**
+     * A socket could not be connected. Without a route, the system says so before a selector has the socket. So only
+     * this method learns of every failure.
+     *
+     * @param channel null if there was not even a socket
+     */
+    @Override
+    protected void connectFailed(
+            @Nullable SelectableChannel channel,
+            SocketAddress address,
+            Throwable failure,
+            Map<String, Object> context) {
+        if (channel != null) {
+            open.remove(channel);
+        }
+        super.connectFailed(channel, address, failure, context);
+    }
+
+    /** How many sockets are open or being connected. */
+    int sockets() {
+        return open.size();
+    }
+
     /** The connections that are open. */
     Collection<EndPoint> connections() {
         return connections;
@@ -164,12 +189,6 @@ final class PeerConnector extends ClientConnector {
                 super.endPointClosed(endPoint);
                 connections.remove(endPoint);
                 open.remove(endPoint.getTransport());
-            }
-
-            @Override
-            protected void connectionFailed(SelectableChannel channel, Throwable failure, Object attachment) {
-                open.remove(channel);
-                super.connectionFailed(channel, failure, attachment);
             }
         };
     }

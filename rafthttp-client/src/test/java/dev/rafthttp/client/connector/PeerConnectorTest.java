@@ -4,8 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.tls.MemberBinding;
+import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.Transport;
+import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +51,21 @@ class PeerConnectorTest {
             assertThatThrownBy(() -> connector.configure(channel)).isInstanceOf(ClosedChannelException.class);
             assertThat(channel.isOpen()).isFalse();
         }
+    }
+
+    /** While its network is down, a member dials several times per second, perhaps for days. */
+    @Test
+    void shouldForgetASocketWhenTheSystemRefusesToConnectItAtOnce() {
+        CompletableFuture<Connection> outcome = new CompletableFuture<>();
+        Map<String, Object> context = new HashMap<>();
+        context.put(Transport.CONTEXT_KEY, Transport.TCP_IP);
+        context.put(ClientConnector.CONNECTION_PROMISE_CONTEXT_KEY, Promise.from(outcome));
+
+        // TCP knows no route to a multicast address.
+        connector.connect(new InetSocketAddress("224.0.0.1", 2380), context);
+
+        assertThat(outcome).isCompletedExceptionally();
+        assertThat(connector.sockets()).isZero();
     }
 
     @Test
