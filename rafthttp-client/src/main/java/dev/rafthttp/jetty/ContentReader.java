@@ -24,6 +24,9 @@ public final class ContentReader {
      */
     public static final int TURN_BYTES = 128 << 10;
 
+    /** What reading a chunk costs beside its bytes, in bytes that cost as much. HTTP allows chunks of one byte. */
+    public static final int CHUNK_BYTES = 256;
+
     private final Content.Source source;
     private final Executor executor;
     private final Sink sink;
@@ -109,7 +112,7 @@ public final class ContentReader {
                     fail(chunk.getFailure());
                     return;
                 }
-                turn -= chunk.remaining();
+                turn -= CHUNK_BYTES + chunk.remaining();
                 if (!sink.bytes(chunk.getByteBuffer())) {
                     if (isParked()) {
                         return;

@@ -127,6 +127,20 @@ class ContentReaderTest {
     }
 
     @Test
+    void shouldLeaveTheSelectorAfterItsTurnWhenThePiecesHaveOneByteEach() {
+        reader.start();
+        for (int i = 0; i < 1_000; i++) {
+            source.add(1, false);
+        }
+
+        source.arrive();
+        assertThat(taken.pieces).hasSizeBetween(100, 999);
+        pool.runNext();
+
+        assertThat(taken.pieces).hasSize(1_000);
+    }
+
+    @Test
     void shouldSayThatTheBodyIsOverOnceWhenTheLastPieceWasTaken() {
         reader.start();
         source.add(10, true);

@@ -231,6 +231,13 @@ abstract class AtomDecoder implements FrameDecoder {
         return false;
     }
 
+    /** Tells the sink that the frame was a link heartbeat. Its memory is free again. */
+    final void giveLinkHeartbeat(FrameSink out) {
+        decodedBytes = 0;
+        charge.release();
+        out.linkHeartbeat();
+    }
+
     @Override
     public final void close() {
         charge.close();

@@ -35,7 +35,7 @@ public final class MessageDecoder extends AtomDecoder {
         int frameBytes = Long.BYTES + length;
         length = NO_LENGTH;
         if (MessageEncoder.isLinkHeartbeat(message)) {
-            out.linkHeartbeat();
+            giveLinkHeartbeat(out);
             return true;
         }
         return give(message, frameBytes, out);

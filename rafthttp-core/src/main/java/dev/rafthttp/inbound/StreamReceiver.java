@@ -16,6 +16,7 @@ import dev.rafthttp.runtime.Failures;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -32,6 +33,13 @@ import org.jspecify.annotations.Nullable;
  * the old stream's last message. So the lane's messages stay in order.
  */
 public final class StreamReceiver implements FrameDecoder.FrameSink {
+    /**
+     * How many link heartbeats may come within a second. A peer sends a few per second, and this receiver must answer each. A flood
+     * of them costs a core. HTTP/2 servers limit pings for the same reason (CVE-2019-9512). When a connection that hung goes on, those
+     * of an hour may come at once.
+     */
+    private static final int MOST_LINK_HEARTBEATS = 10_000;
+
     private final Taker taker;
     private final PeerLedger ledger;
     private final InboundStreams streams;
@@ -72,12 +80,17 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         CLOSED
     }
 
-    // The next three belong to the reading thread.
+    // The next five belong to the reading thread.
 
     private final Tally received;
 
     /** Whether Raft is being called. It stays true if Raft threw an exception. */
     private boolean withRaft;
+
+    /** How many link heartbeats had come when they were last compared with the clock, and when that was. */
+    private long checkedHeartbeats;
+
+    private long checkedNanos;
 
     /** Completed when Raft has taken the last message; null if Raft has taken it. */
     private @Nullable CompletionStage<Void> pending;
@@ -118,6 +131,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.clock = clock;
         this.maxSilenceNanos = maxSilenceNanos;
         this.waitingSinceNanos = clock.nanoTime();
+        this.checkedNanos = waitingSinceNanos;
     }
 
     /**
@@ -310,6 +324,22 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     public void linkHeartbeat() {
         failIfClosed();
         increment(linkHeartbeats);
+        if (linkHeartbeats.getPlain() - checkedHeartbeats > MOST_LINK_HEARTBEATS) {
+            checkRate();
+        }
+    }
+
+    private void checkRate() {
+        long now = clock.nanoTime();
+        long nanos = now - checkedNanos;
+        if (nanos < TimeUnit.SECONDS.toNanos(1)) {
+            throw new CorruptFrameException(
+                    decoder.offset(),
+                    "more than " + MOST_LINK_HEARTBEATS + " link heartbeats within " + nanos / 1_000_000
+                            + " ms: expected at most as many in a second");
+        }
+        checkedHeartbeats = linkHeartbeats.getPlain();
+        checkedNanos = now;
     }
 
     /** Without an atomic operation, since there is one writer at a time. */

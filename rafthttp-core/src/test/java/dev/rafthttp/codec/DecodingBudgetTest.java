@@ -104,6 +104,23 @@ class DecodingBudgetTest {
     }
 
     @Test
+    void shouldNotAddUpLinkHeartbeatsWhenTheyHaveMoreFieldsThanEtcds() {
+        FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
+        ByteString heartbeat = Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setContext(ByteString.copyFrom(new byte[MIB]))
+                .build()
+                .toByteString();
+
+        for (int i = 0; i < 20; i++) {
+            decoder.decode(frame(heartbeat), sink);
+        }
+
+        assertThat(sink.linkHeartbeats()).isEqualTo(20);
+        assertThat(budget.bytes()).isZero();
+    }
+
+    @Test
     void shouldGiveBackTheRoomOfAMessageWhenTheSinkHasTakenIt() {
         FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
 

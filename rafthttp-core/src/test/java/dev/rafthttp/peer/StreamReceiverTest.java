@@ -255,6 +255,26 @@ class StreamReceiverTest {
     }
 
     @Test
+    void shouldRefuseLinkHeartbeatsThatComeWithoutEnd() {
+        StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
+
+        assertThatThrownBy(() -> receiver.receive(ByteBuffer.allocate(20_000)))
+                .isInstanceOf(CorruptFrameException.class)
+                .hasMessageContaining("offset 10001")
+                .hasMessageContaining("more than 10000 link heartbeats within 0 ms");
+    }
+
+    @Test
+    void shouldTakeAnyNumberOfLinkHeartbeatsWhenTheyComeOverTime() {
+        StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
+        for (int i = 1; i <= 3; i++) {
+            receiver.receive(ByteBuffer.allocate(10_000));
+            assertThat(receiver.linkHeartbeats()).isEqualTo(i * 10_000);
+            bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+        }
+    }
+
+    @Test
     void shouldRefuseBytesThatAreNoFrameAndCountThem() {
         StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
 

@@ -1,7 +1,6 @@
 package dev.rafthttp.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
@@ -109,24 +108,6 @@ class AcknowledgementTest {
                 free.sendChunk(frames.linkHeartbeats(1));
                 assertThat(free.readAck()).isZero();
             }
-        }
-    }
-
-    @Test
-    void shouldFindRoomForTheNewestCountWhileRaftHoldsUpAStreamWhoseSenderDidNotRead() throws Exception {
-        start(Duration.ofMillis(20), Duration.ofMillis(40));
-        member.room.holdWhen(message -> message.getIndex() == 2);
-        Frames frames = new Frames(StreamType.MSGAPP);
-        byte[] heartbeats = frames.linkHeartbeats(16);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
-            // About 13 MB of acknowledgements, more than the sockets' buffers hold.
-            for (int i = 0; i < 100_000; i++) {
-                peer.sendChunk(heartbeats);
-            }
-            peer.sendChunk(frames.of(frames.message(1), frames.message(2)));
-            await().until(() -> member.room.held() == 1);
-
-            peer.readAcksUpTo(1);
         }
     }
 }

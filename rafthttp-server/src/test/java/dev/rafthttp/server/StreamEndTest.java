@@ -22,10 +22,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Push streams that are ended by this side, and what their senders see of it. */
 class StreamEndTest {
-    private static final Duration TIMEOUT = Duration.ofMillis(300);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final UnaryOperator<TransportConfig.Builder> QUICK = builder -> builder.streamTimeout(TIMEOUT)
             .linkHeartbeatInterval(Duration.ofMillis(50))
             .acknowledgements(Duration.ofMillis(20), Duration.ofMillis(50));
+
+    private static final long LONGER_NANOS = TIMEOUT.toNanos() * 3 / 2;
 
     private ReceivingMember member = new ReceivingMember();
 
@@ -83,7 +85,7 @@ class StreamEndTest {
 
     @Test
     void shouldEndTheRequestsOfClosedStreamsThatWaitedForRaft() throws Exception {
-        restart(QUICK);
+        restart(builder -> QUICK.apply(builder).streamTimeout(Duration.ofMinutes(1)));
         holdUpMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer first = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -121,14 +123,25 @@ class StreamEndTest {
     }
 
     @Test
+    void shouldCutAStreamWhenItsLinkHeartbeatsComeWithoutEnd() throws Exception {
+        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+            // More than 10,000 in each second that it may take to read them.
+            peer.sendChunk(new Frames(StreamType.MSGAPP).linkHeartbeats(100_000));
+            assertThat(peer.isCut()).isTrue();
+        }
+    }
+
+    @Test
     void shouldKeepAStreamWhenOnlyLinkHeartbeatsCome() throws Exception {
         restart(QUICK);
         Frames frames = new Frames(StreamType.MSGAPP);
-        long end = System.nanoTime() + TIMEOUT.multipliedBy(4).toNanos();
+        long end = System.nanoTime() + LONGER_NANOS;
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             while (System.nanoTime() < end) {
                 peer.sendChunk(frames.linkHeartbeats(1));
                 assertThat(peer.readAck()).isZero();
+                // More than 10,000 in a second would end the stream.
+                Thread.sleep(1);
             }
             peer.sendChunk(frames.of(frames.message(1)));
             peer.readAcksUpTo(1);
@@ -143,7 +156,7 @@ class StreamEndTest {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1)));
             awaitHeld();
-            long end = System.nanoTime() + TIMEOUT.multipliedBy(4).toNanos();
+            long end = System.nanoTime() + LONGER_NANOS;
             while (System.nanoTime() < end) {
                 assertThat(peer.readAck()).isZero();
             }

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.http;
 
 import dev.rafthttp.jetty.ContentReader;
+import dev.rafthttp.runtime.Handover;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
@@ -69,7 +70,7 @@ public final class RequestBody implements Runnable {
         long turn = turnBytes;
         while (true) {
             if (turn <= 0) {
-                request.getComponents().getExecutor().execute(this);
+                Handover.give(this, request.getComponents().getExecutor());
                 return;
             }
             Content.Chunk chunk = request.read();
@@ -77,7 +78,7 @@ public final class RequestBody implements Runnable {
                 request.demand(available);
                 return;
             }
-            turn -= chunk.remaining();
+            turn -= ContentReader.CHUNK_BYTES + chunk.remaining();
             if (Content.Chunk.isFailure(chunk)) {
                 if (Content.Chunk.isFailure(chunk, true)) {
                     sink.failed(chunk.getFailure());
