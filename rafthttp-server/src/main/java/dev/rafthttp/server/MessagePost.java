@@ -16,6 +16,7 @@ import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Failures;
+import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.server.connector.Visitors;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -25,7 +26,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
-import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ final class MessagePost implements ContentReader.Sink {
     private final ClusterGuard guard;
     private final Optional<Peer> sender;
     private final AsyncContext exchange;
-    private final EndPoint connection;
+    private final ConnectionMetaData connection;
     private final MemoryBudget.Charge charge;
     private final BodyPace pace;
     private ByteString.Output body = ByteString.newOutput(INITIAL_BYTES);
@@ -61,7 +62,7 @@ final class MessagePost implements ContentReader.Sink {
             ClusterGuard guard,
             Optional<Peer> sender,
             AsyncContext exchange,
-            EndPoint connection,
+            ConnectionMetaData connection,
             MemoryBudget.Charge charge) {
         this.environment = environment;
         this.guard = guard;
@@ -86,7 +87,13 @@ final class MessagePost implements ContentReader.Sink {
         } catch (RefusedException e) {
             refuseEarly(e);
         } catch (NoRoomException e) {
+            // Its sender has more posts under way than it may. If it could go on at once, reading them would take all
+            // CPU time.
+            boolean isTooFast = Visitors.unusable(connection);
             refuseEarly(noRoom(e));
+            if (isTooFast) {
+                throw new IOException("the rest of a refused body is not read: its sender sends too much", e);
+            }
         } catch (OutOfMemoryError e) {
             refuseEarly(noRoom(e));
         }
@@ -131,7 +138,7 @@ final class MessagePost implements ContentReader.Sink {
             rest.end();
         } else if (body.size() > ContentReader.TURN_BYTES) {
             // This may be the selector's thread, and to decode a megabyte of small entries takes tens of milliseconds.
-            environment.executor().execute(this::take);
+            Handover.give(this::take, environment.executor());
         } else {
             take();
         }
@@ -178,7 +185,7 @@ final class MessagePost implements ContentReader.Sink {
                                     Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
         } catch (OutOfMemoryError e) {
             // There is no memory for an answer either. The sender must not wait for one.
-            connection.close();
+            connection.getConnection().getEndPoint().close();
         }
     }
 
@@ -226,7 +233,7 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private void unusable() {
-        Visitors.unusable(Exchanges.metaData((HttpServletRequest) exchange.getRequest()));
+        Visitors.unusable(connection);
     }
 
     private CompletionStage<Void> deliver(Message message) throws RefusedException {

@@ -43,7 +43,7 @@ final class PipelineServlet extends HttpServlet {
             ClusterGuard.checkNotEncoded(request);
             MessagePost.checkLength(request.getContentLengthLong(), config);
             MessagePost post = new MessagePost(
-                    environment, guard, sender, Exchanges.open(request), Exchanges.connection(request), posts.open());
+                    environment, guard, sender, Exchanges.open(request), Exchanges.metaData(request), posts.open());
             new ContentReader(Exchanges.body(request), environment.executor(), post).start();
         } catch (RefusedException e) {
             guard.refuse(request, response, e);

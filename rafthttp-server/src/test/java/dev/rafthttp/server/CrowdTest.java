@@ -76,7 +76,8 @@ class CrowdTest {
     @Test
     void shouldCloseAConnectionWhoseNextHeadDoesNotEnd() throws Exception {
         member.close();
-        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0, 0)));
+        // The first head has to arrive in this time too.
+        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
             assertThat(slow.readAnswer().status()).isEqualTo(200);

@@ -16,6 +16,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.server.ScriptedPeer.Answer;
 import dev.rafthttp.server.ScriptedPeer.Request;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -230,6 +231,15 @@ class PipelineServletTest {
         Request request = isChunked
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
                 : Request.post(body.length);
+        // The server reads what still comes for half a second only, in which a busy machine may not send all of it.
+        Answer answer = await().ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> answerAfter(request, body, isChunked), any -> true);
+
+        assertThat(answer.status()).isEqualTo(413);
+        assertThat(answer.body()).isEqualTo(TOO_LARGE + "\n");
+    }
+
+    private Answer answerAfter(Request request, byte[] body, boolean isChunked) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());
             if (isChunked) {
@@ -238,11 +248,7 @@ class PipelineServletTest {
             } else {
                 peer.send(body);
             }
-
-            Answer answer = peer.readAnswer();
-
-            assertThat(answer.status()).isEqualTo(413);
-            assertThat(answer.body()).isEqualTo(TOO_LARGE + "\n");
+            return peer.readAnswer();
         }
     }
 

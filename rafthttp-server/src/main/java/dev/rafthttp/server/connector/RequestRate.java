@@ -46,9 +46,9 @@ final class RequestRate {
         return Math.min(Math.max(0, used - IN_A_ROW * intervalNanos), MOST_NANOS);
     }
 
-    /** The body of a request was unusable. The next requests of its sender wait sooner. */
-    synchronized void unusable(Object sender, long now) {
-        use(sender, UNUSABLE, now);
+    /** The body of a request was unusable. The next requests of its sender wait sooner; returns whether they already must. */
+    synchronized boolean unusable(Object sender, long now) {
+        return use(sender, UNUSABLE, now) > IN_A_ROW * intervalNanos;
     }
 
     private long use(Object sender, int requests, long now) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.server.connector;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.runtime.LogLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -120,7 +121,7 @@ public final class Visitors implements Connection.Listener {
                         .schedule(() -> server.getExecutor().execute(later), waitNanos, TimeUnit.NANOSECONDS);
             } else if (request.getConnectionMetaData().getConnector() instanceof ReadyConnector) {
                 // This may be one of the few threads that read heads, and some requests hold their thread for long.
-                server.getExecutor().execute(later);
+                Handover.give(later, server.getExecutor());
             } else {
                 return super.handle(request, response, callback);
             }
@@ -243,23 +244,23 @@ public final class Visitors implements Connection.Listener {
      * The body of a request was none that a member sends: it was not decoded, or would have become too large. Its sender has
      * used up as much of its rate as with many requests. This holds for the sender's address too, because its next
      * connection is a stranger's at first.
+     *
+     * @return whether the sender has now sent more than its rate allows
      */
-    public static void unusable(ConnectionMetaData connection) {
-        if (connection.getAttribute(VISITORS) instanceof Visitors visitors
-                && connection.getAttribute(VISITOR) instanceof Visitor visitor) {
-            visitors.unusable(visitor);
-        }
+    public static boolean unusable(ConnectionMetaData connection) {
+        return connection.getAttribute(VISITORS) instanceof Visitors visitors
+                && connection.getAttribute(VISITOR) instanceof Visitor visitor
+                && visitors.unusable(visitor);
     }
 
-    private void unusable(Visitor visitor) {
-        if (rate.isLimited()) {
-            long now = nanoTime.getAsLong();
-            Object sender = senderAt(visitor);
-            rate.unusable(sender, now);
-            if (!sender.equals(visitor.address)) {
-                rate.unusable(visitor.address, now);
-            }
+    private boolean unusable(Visitor visitor) {
+        if (!rate.isLimited()) {
+            return false;
         }
+        long now = nanoTime.getAsLong();
+        boolean isOfAddress = rate.unusable(visitor.address, now);
+        Object sender = senderAt(visitor);
+        return sender.equals(visitor.address) ? isOfAddress : rate.unusable(sender, now);
     }
 
     /**

@@ -54,7 +54,7 @@ class RequestRateTest {
     void shouldCountAnUnusableBodyAsManyRequests() {
         for (int i = 0; i < RequestRate.IN_A_ROW / RequestRate.UNUSABLE; i++) {
             assertThat(rate.waitNanos("a", 0)).isZero();
-            rate.unusable("a", 0);
+            assertThat(rate.unusable("a", 0)).as("whether it sends too much").isEqualTo(i == 9);
         }
 
         assertThat(rate.waitNanos("a", 0)).isPositive();
