@@ -35,6 +35,7 @@ import picocli.CommandLine.Spec;
 final class Attacks implements Callable<Integer> {
     private static final int SIZE = 128;
     private static final int WINDOW = 2_048;
+    private static final int ATTACK_WARM_UP_SECONDS = 5;
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -59,7 +60,10 @@ final class Attacks implements Callable<Integer> {
     @Option(names = "--seconds", description = "of each part, of which a round has four (default ${DEFAULT-VALUE})")
     private int seconds = 2;
 
-    @Option(names = "--warm-up", description = "seconds before the first attack (default ${DEFAULT-VALUE})")
+    @Option(
+            names = "--warm-up",
+            description = "seconds before the first attack (default ${DEFAULT-VALUE}). Each attack also begins up to "
+                    + ATTACK_WARM_UP_SECONDS + " s before it is measured")
     private int warmUpSeconds = 15;
 
     /**
@@ -112,6 +116,7 @@ final class Attacks implements Callable<Integer> {
 
     private String row(Attack attack, Victim victim, SidecarLink link, LossyLoad load, Vitals vitals)
             throws IOException {
+        warmUp(attack, victim, link, load);
         long heapBefore = vitals.liveBytes();
         Traffic before = Traffic.NONE;
         Traffic during = Traffic.NONE;
@@ -146,6 +151,14 @@ final class Attacks implements Callable<Integer> {
                 threads,
                 during.lost(),
                 recovered);
+    }
+
+    /** Lets the JVM compile what only this attack makes it do. That takes a core for some seconds, once in the life of a process. */
+    private void warmUp(Attack attack, Victim victim, SidecarLink link, LossyLoad load) throws IOException {
+        try (AttackerProcess attacker = new AttackerProcess(Main.class, attack, victim)) {
+            attacker.begin();
+            load.full(link, WINDOW, TimeUnit.SECONDS.toNanos(Math.min(warmUpSeconds, ATTACK_WARM_UP_SECONDS)));
+        }
     }
 
     private Traffic traffic(SidecarLink link, LossyLoad load, LongSupplier attackerNanos) {

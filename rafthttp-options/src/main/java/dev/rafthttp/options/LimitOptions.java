@@ -118,7 +118,7 @@ public final class LimitOptions {
     @Option(
             names = MAX_NODE_READERS,
             paramLabel = "NUMBER",
-            description = "the most readers of the tap, and the most readers of events (default 32)")
+            description = "the most readers of the tap, and the most readers of events (default 8)")
     public @Nullable String nodeReaders;
 
     @Option(

@@ -29,7 +29,7 @@ public record Limits(
             AccessLimits.OF_JVM,
             Duration.ofMillis(40),
             AccessLimits.OF_JVM.strangers(),
-            32,
+            8,
             256,
             Long.MAX_VALUE);
 

@@ -33,7 +33,7 @@ public enum Attack {
     SMALL_CHUNKS("the same, each heartbeat in an HTTP chunk of its own"),
     SILENT_AT_NODE("1,000 connections to the node's side that say nothing"),
     SLOW_BODIES_AT_NODE("64 posts to the node's side, a byte per second each"),
-    UNREAD_TAPS("32 readers of the tap that never read");
+    UNREAD_TAPS("32 readers of the tap that never read, of which 8 are let in");
 
     private final String text;
 

@@ -40,7 +40,8 @@ public final class EventsApi {
         if (!Json.begins(request, response, callback, CONTENT_TYPE)) {
             return;
         }
-        PagedAnswer reader = new PagedAnswer(request, response, callback, pages, readers::remove);
+        PagedAnswer reader = new PagedAnswer(
+                request, response, callback, pages, request.getComponents().getExecutor(), readers::remove);
         readers.add(reader);
         reader.open();
     }

@@ -45,6 +45,12 @@ public final class ApiServer implements AutoCloseable {
     /** As much as Jetty's buffer pool keeps; a larger buffer would be allocated, and zeroed, for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
+    /**
+     * What waits in the system for a client that does not read. Linux would let it grow to megabytes for each, and all of it is
+     * made at once. On one machine more is not faster.
+     */
+    private static final int SEND_BUFFER_BYTES = 256 << 10;
+
     /** How long clients whose requests were answered may take to send the rest of a body, when the server closes. */
     private static final Duration LAST_BYTES = Duration.ofSeconds(1);
 
@@ -170,6 +176,7 @@ public final class ApiServer implements AutoCloseable {
         UrlHost host = UrlHost.of(listen);
         connector.setHost(host.name());
         connector.setPort(host.port());
+        connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
         return new Listener() {
             @Override

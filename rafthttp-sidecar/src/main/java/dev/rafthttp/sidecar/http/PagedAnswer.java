@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A response that lasts as long as its reader is connected. Whenever it is signalled, it asks for the next page and
- * writes it. While a page is being written, it does not ask for the next, so a slow reader takes no memory here.
+ * A response that lasts as long as its reader is connected. After each signal, it asks for one page and writes it.
+ * While a page is being written, it does not ask for the next, so a slow reader takes no memory here.
  *
  * <p>Any thread may signal and end it. One of the server's threads at a time makes pages.
  */
@@ -29,9 +29,13 @@ public final class PagedAnswer extends IteratingCallback {
     private final EndPoint connection;
     private final ConnectionWatch watch;
     private final Executor executor;
+    private final Executor pageMaker;
     private final Consumer<PagedAnswer> atEnd;
     private final AtomicBoolean signalled = new AtomicBoolean();
     private volatile boolean closed;
+
+    /** Whether the page maker has come since the last page. The first page needs no signal. */
+    private volatile boolean isTurn = true;
 
     // Belong to the thread that writes.
     private boolean begun;
@@ -43,15 +47,24 @@ public final class PagedAnswer extends IteratingCallback {
         byte[] next();
     }
 
-    /** @param atEnd called once with this object, after the response has ended. Must not block */
+    /**
+     * @param pageMaker runs what makes the next page, soon after each {@link #signal}. Must not do so within the signal
+     * @param atEnd called once with this object, after the response has ended. Must not block
+     */
     public PagedAnswer(
-            Request request, Response response, Callback exchange, Pages pages, Consumer<PagedAnswer> atEnd) {
+            Request request,
+            Response response,
+            Callback exchange,
+            Pages pages,
+            Executor pageMaker,
+            Consumer<PagedAnswer> atEnd) {
         this.response = response;
         this.exchange = exchange;
         this.pages = pages;
         this.connection = request.getConnectionMetaData().getConnection().getEndPoint();
         this.watch = new ConnectionWatch(connection, this::hungUp);
         this.executor = request.getComponents().getExecutor();
+        this.pageMaker = pageMaker;
         this.atEnd = atEnd;
         // Nothing new may come for hours, so there is no idle timeout.
         request.addIdleTimeoutListener(ignored -> false);
@@ -74,13 +87,18 @@ public final class PagedAnswer extends IteratingCallback {
     public void signal() {
         if (signalled.compareAndSet(false, true)) {
             try {
-                executor.execute(this::iterate);
+                pageMaker.execute(this::takeTurn);
             } catch (RuntimeException | Error e) {
                 // Without a thread that is woken, no later signal would wake one either.
                 LOG.debug("no thread is free, so the thread that signals writes", e);
-                iterate();
+                takeTurn();
             }
         }
+    }
+
+    private void takeTurn() {
+        isTurn = true;
+        iterate();
     }
 
     /** Ends the response after the page that is being written. */
@@ -105,6 +123,12 @@ public final class PagedAnswer extends IteratingCallback {
         if (ended) {
             return Action.SUCCEEDED;
         }
+        if (!isTurn && !closed) {
+            // What has come since the last page has signalled. Without the pause, one reader could keep the page maker
+            // from all others.
+            return Action.IDLE;
+        }
+        isTurn = false;
         signalled.set(false);
         // Read before the last page is made, so that everything that came before the end is still written.
         ended = closed;

@@ -5,16 +5,19 @@ import dev.rafthttp.sidecar.http.Accepted;
 import dev.rafthttp.sidecar.http.Json;
 import dev.rafthttp.sidecar.http.PagedAnswer;
 import dev.rafthttp.sidecar.json.MessageJson;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.SerializedExecutor;
 
 /**
  * {@code GET /v1/tap}: shows passing messages to any number of readers. {@link TapFilter} selects the messages. The
@@ -27,10 +30,14 @@ public final class Tap {
     /** The path of the tap in the API. */
     public static final String PATH = "/v1/tap";
 
+    /** A write for each message and reader would cost more than all else that happens to the message. */
+    private static final long PAUSE_MILLIS = 5;
+
     private static final String TEXT = "text/plain";
     private static final String UTF_8 = ";charset=utf-8";
 
     private final Consumer<Message> watch;
+    private final SerializedExecutor oneByOne = new SerializedExecutor();
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
     private volatile boolean isTapped;
 
@@ -48,9 +55,26 @@ public final class Tap {
     public void saw(Message message) {
         watch.accept(message);
         if (isTapped) {
-            Instant now = Instant.now();
-            queues.forEach(queue -> queue.saw(now, message));
+            Passed passed = null;
+            for (TapQueue queue : queues) {
+                if (queue.wants(message)) {
+                    passed = passed == null ? new Passed(message) : passed;
+                    queue.add(passed);
+                }
+            }
         }
+    }
+
+    /**
+     * Makes the pages of all readers one after the other, so that they use one core at most, and each a moment after the first message
+     * that it contains.
+     */
+    private Executor pageMaker(Components server) {
+        return task -> server.getScheduler()
+                .schedule(
+                        () -> server.getExecutor().execute(() -> oneByOne.execute(task)),
+                        PAUSE_MILLIS,
+                        TimeUnit.MILLISECONDS);
     }
 
     /** Answers a request. */
@@ -80,7 +104,8 @@ public final class Tap {
             return;
         }
         TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT);
-        PagedAnswer answer = new PagedAnswer(request, response, callback, queue, over -> remove(queue));
+        PagedAnswer answer = new PagedAnswer(
+                request, response, callback, queue, pageMaker(request.getComponents()), over -> remove(queue));
         queue.reader(answer);
         add(queue);
         answer.open();

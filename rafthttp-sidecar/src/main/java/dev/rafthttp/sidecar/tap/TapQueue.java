@@ -3,10 +3,10 @@ package dev.rafthttp.sidecar.tap;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.http.PagedAnswer;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,13 +21,22 @@ final class TapQueue implements PagedAnswer.Pages {
 
     private final TapFilter filter;
     private final TapLine line;
-    private final ArrayDeque<Seen> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long bytes;
-    private long missed;
+
+    /** How many messages had no room. All threads that bring messages count here, each in a place of its own. */
+    private final LongAdder missed = new LongAdder();
+
+    /** How many of them the reader has been told of. */
+    private long told;
+
+    /** Whether there was no room for the last message. Then a message is only counted, without the lock. */
+    private volatile boolean full;
+
     private volatile @Nullable PagedAnswer reader;
 
     /** A message, and the number of messages that were missed before it. */
-    private record Seen(Instant time, Message message, long missedBefore) {}
+    private record Waiting(Passed passed, long missedBefore) {}
 
     TapQueue(TapFilter filter, TapLine line) {
         this.filter = filter;
@@ -39,47 +48,83 @@ final class TapQueue implements PagedAnswer.Pages {
         reader = answer;
     }
 
-    void saw(Instant time, Message message) {
+    /** Whether the reader is shown a message. If it has no room for one that it asked for, that is counted. */
+    boolean wants(Message message) {
         if (!filter.shows(message)) {
-            return;
+            return false;
         }
+        if (full) {
+            miss();
+            if (!full) {
+                // A page was made meanwhile, and may not count this message. The next one tells of it.
+                signal();
+            }
+            return false;
+        }
+        return true;
+    }
+
+    void add(Passed passed) {
         synchronized (this) {
-            int size = message.getSerializedSize();
+            int size = passed.message().getSerializedSize();
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
-                missed++;
+                full = true;
+                miss();
                 return;
             }
+            long missedBefore = newlyMissed();
             try {
-                waiting.add(new Seen(time, message, missed));
+                waiting.add(new Waiting(passed, missedBefore));
             } catch (OutOfMemoryError e) {
                 // The message itself goes on. Only this reader misses it, and is told so.
-                missed++;
+                told -= missedBefore + 1;
                 return;
             }
             bytes += size;
-            missed = 0;
         }
-        PagedAnswer told = reader;
-        if (told != null) {
-            told.signal();
+        signal();
+    }
+
+    private void signal() {
+        PagedAnswer answer = reader;
+        if (answer != null) {
+            answer.signal();
         }
+    }
+
+    private void miss() {
+        try {
+            missed.increment();
+        } catch (OutOfMemoryError e) {
+            // The counter wants a place of its own for this thread. The message must go on, so the number stays too
+            // low.
+        }
+    }
+
+    /** How many messages were missed since the last call. Guarded by this object's lock. */
+    private long newlyMissed() {
+        long all = missed.sum();
+        long news = all - told;
+        told = all;
+        return news;
     }
 
     @Override
     public byte[] next() {
-        List<Seen> page;
+        List<Waiting> page;
         long missedSince;
         synchronized (this) {
             page = new ArrayList<>(waiting);
             waiting.clear();
             bytes = 0;
-            missedSince = missed;
-            missed = 0;
+            // First, so that who misses a message later sees it, and signals.
+            full = false;
+            missedSince = newlyMissed();
         }
         StringBuilder lines = new StringBuilder();
-        for (Seen seen : page) {
-            appendMissed(lines, seen.missedBefore());
-            lines.append(line.of(seen.time(), seen.message())).append('\n');
+        for (Waiting each : page) {
+            appendMissed(lines, each.missedBefore());
+            lines.append(each.passed().line(line)).append('\n');
         }
         appendMissed(lines, missedSince);
         return lines.toString().getBytes(StandardCharsets.UTF_8);
