@@ -5,6 +5,7 @@ import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -36,6 +37,16 @@ final class PeerTrust extends X509ExtendedTrustManager {
         String refusal = allowed.refusal(chain[0]).orElse(null);
         if (refusal != null) {
             throw new PeerNotAllowedException(refusal);
+        }
+    }
+
+    /** Why a peer is not trusted although a trusted CA issued its certificate, in words; empty if it is. */
+    Optional<String> refusal(X509Certificate[] chain) {
+        try {
+            check(chain);
+            return Optional.empty();
+        } catch (CertificateException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 

@@ -69,7 +69,11 @@ public final class TlsMaterial {
                         trust.checkClientTrusted(chain, ANY_KEY_EXCHANGE);
                     }
                 } catch (CertificateException e) {
-                    return isExpiry(e) ? Optional.empty() : Optional.of(String.valueOf(e.getMessage()));
+                    if (!isExpiry(e)) {
+                        return Optional.of(String.valueOf(e.getMessage()));
+                    }
+                    // The JDK looks no further. The certificate may also be revoked, or no longer allowed.
+                    return trust instanceof PeerTrust peers ? peers.refusal(chain) : Optional.empty();
                 }
             }
         }

@@ -107,4 +107,19 @@ class RevokedCertificatesTest {
                 .satisfies(mistake -> assertThat(mistake.toString())
                         .startsWith("CRL file " + file + " is not there; expected a PEM or DER file"));
     }
+
+    /** Connections stay open when certificates expire, so that a cluster survives a forgotten renewal. */
+    @Test
+    void shouldRefuseAnOpenConnectionWhenItsCertificateHasExpiredAndIsRevoked(@TempDir Path folder) throws Exception {
+        X509Certificate expired = ca.issueExpired("forgotten", "127.0.0.1").certificate();
+        X509Certificate revoked = ca.issueExpired("stolen", "127.0.0.1").certificate();
+        Path file =
+                Files.write(folder.resolve("revoked.crl"), ca.revoke(revoked).getEncoded());
+        TlsMaterial material =
+                TlsMaterial.load(ca.mutual(folder, "member", "127.0.0.1").refusingRevoked(file));
+
+        assertThat(material.refusal(new X509Certificate[] {expired}, false)).isEmpty();
+        assertThat(material.refusal(new X509Certificate[] {revoked}, false))
+                .hasValueSatisfying(why -> assertThat(why).contains("has been revoked since"));
+    }
 }
