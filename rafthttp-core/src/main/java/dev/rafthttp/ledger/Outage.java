@@ -21,6 +21,7 @@ final class Outage {
     private final RaftReports reports;
     private final AtomicBoolean underWay = new AtomicBoolean();
     private final AtomicLong quietUntil;
+    private volatile boolean closed;
 
     Outage(Scheduler scheduler, MemberId peer, PeerMetrics metrics, RaftReports reports) {
         this.scheduler = scheduler;
@@ -49,13 +50,24 @@ final class Outage {
     private void report(boolean begins) {
         if (!reportUnlessQuiet() && begins) {
             // The last report was less than a second ago. This outage is reported when the second is over.
-            scheduler.schedule(this::reportUnlessQuiet, quietUntil.get() - scheduler.nanoTime());
+            scheduler.schedule(this::reportLate, quietUntil.get() - scheduler.nanoTime());
         }
     }
 
     /** The peer can be reached again. The next failure begins a new outage. */
     void ended() {
         underWay.set(false);
+    }
+
+    /** The peer has been removed. Raft is not told of its last outage any more. */
+    void close() {
+        closed = true;
+    }
+
+    private void reportLate() {
+        if (!closed) {
+            reportUnlessQuiet();
+        }
     }
 
     private boolean reportUnlessQuiet() {

@@ -473,6 +473,7 @@ public class PeerLedger {
     /** The peer has been removed, or the transport is closing. From now on, Raft is told only how snapshots end. */
     public void close() {
         closed = true;
+        outage.close();
         activity.close();
         metrics.closed();
     }

@@ -83,6 +83,18 @@ class OutageTest {
     }
 
     @Test
+    void shouldNotReportLaterWhenThePeerHasBeenRemovedMeanwhile() {
+        outage.lost();
+        outage.ended();
+        outage.lost();
+
+        outage.close();
+        surroundings.scheduler.advance(Duration.ofSeconds(2));
+
+        assertReports(1);
+    }
+
+    @Test
     void shouldReportOnceASecondWhenOutagesFollowEachOtherQuickly() {
         for (int i = 0; i < 2500; i++) {
             outage.lost();
