@@ -56,7 +56,10 @@ final class SnapshotBody extends InputStream {
             charge.cover(DecodedSize.of(Message.getDescriptor(), encoded, 0, new FrameLimits(limit).maxDecodedBytes()));
             CodedInputStream coded = encoded.newCodedInput();
             coded.enableAliasing(true);
-            return Message.parseFrom(coded);
+            Message message = Message.parseFrom(coded);
+            // This parser stops at the end of a group that has not begun. By its contract, the caller checks for that.
+            coded.checkLastTagWas(0);
+            return message;
         } catch (NoRoomException e) {
             throw new RefusedException(Refusal.SNAPSHOT_NO_ROOM, e.getMessage(), e);
         } catch (OutOfMemoryError e) {

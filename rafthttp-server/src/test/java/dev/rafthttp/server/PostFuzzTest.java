@@ -38,7 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
@@ -138,8 +138,9 @@ public class PostFuzzTest {
                     GUARD,
                     sender,
                     Doing.as(AsyncContext.class, this::answerOfExchange),
-                    Doing.as(EndPoint.class, (method, given) -> {
-                        throw new AssertionError("the connection is to stay: " + method);
+                    Doing.as(ConnectionMetaData.class, (method, given) -> {
+                        assertThat(method).as("the connection is to stay").isEqualTo("getAttribute");
+                        return null;
                     }),
                     BUDGET.open());
             try {

@@ -257,6 +257,11 @@ class SnapshotServletTest {
                         400,
                         "failed to decode raft message (Protocol message tag had invalid wire type.)"),
                 refusal(
+                        "message with the end of a group",
+                        HexFormat.of().parseHex("0000000000000003" + "0807" + "0c"),
+                        400,
+                        "failed to decode raft message (Protocol message end-group tag did not match expected tag.)"),
+                refusal(
                         "paused",
                         post(),
                         m -> m.peers.get(ReceivingMember.PEER).setPaused(true),

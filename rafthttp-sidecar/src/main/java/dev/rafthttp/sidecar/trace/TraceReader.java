@@ -95,6 +95,8 @@ public final class TraceReader {
                     ByteBuffer.wrap(json.get("message").toString().getBytes(StandardCharsets.UTF_8)));
         } catch (IllegalArgumentException | IllegalStateException | DateTimeException e) {
             throw new IOException("line " + number + ": " + e.getMessage(), e);
+        } catch (UnsupportedOperationException e) {
+            throw new IOException("line " + number + ": an object instead of a number or a time", e);
         }
         return sink.message(number, time, message);
     }
