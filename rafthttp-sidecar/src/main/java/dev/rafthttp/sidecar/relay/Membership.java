@@ -97,13 +97,23 @@ final class Membership {
             }
         }
         checkLeadsElsewhere(member);
-        names.put(member.id(), member.name());
-        standIns.put(member);
+        putStandIn(member);
         Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
         all.put(member.id(), member);
         members = all;
         changes.put(member.id(), member);
         file.write(changes);
+    }
+
+    /** The new name holds before the stand-in changes, because certificates are checked by it. */
+    private void putStandIn(RelayMember member) {
+        names.put(member.id(), member.name());
+        try {
+            standIns.put(member);
+        } catch (Throwable e) {
+            find(member.id()).ifPresent(unchanged -> names.put(unchanged.id(), unchanged.name()));
+            throw e;
+        }
     }
 
     private void checkDistinct(RelayMember member, RelayMember other) {

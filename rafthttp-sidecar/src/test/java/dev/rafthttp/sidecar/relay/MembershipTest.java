@@ -1,13 +1,17 @@
 package dev.rafthttp.sidecar.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.options.Limits;
 import dev.rafthttp.options.LogNames;
 import dev.rafthttp.sidecar.events.EventLog;
+import dev.rafthttp.sidecar.http.CannotListenException;
 import dev.rafthttp.sidecar.relay.standin.RelayMember;
 import dev.rafthttp.sidecar.relay.standin.StandIns;
 import dev.rafthttp.sidecar.relay.traffic.Traffic;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -33,8 +37,9 @@ class MembershipTest {
             Limits.OF_JVM,
             Optional.empty());
 
-    private final Membership membership = new Membership(
-            new LogNames(), options, MemberDocument.file(options.stateDir(), options.topology()), standIns);
+    private final LogNames names = new LogNames();
+    private final Membership membership =
+            new Membership(names, options, MemberDocument.file(options.stateDir(), options.topology()), standIns);
 
     @AfterEach
     void close() {
@@ -63,5 +68,19 @@ class MembershipTest {
         assertThat(before).containsExactly(MEMBER);
         assertThat(membership.all()).isEmpty();
         assertThat(membership.find(Relays.A)).isEmpty();
+    }
+
+    /** The name decides which certificate the member may have. */
+    @Test
+    void shouldKeepTheNameOfAMemberWhenItsNewFrontCannotBeBound() throws Exception {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            URI front = URI.create("http://127.0.0.1:" + taken.getLocalPort());
+            RelayMember moved = new RelayMember(Relays.A, "other", List.of(front), MEMBER.nextHop());
+
+            assertThatThrownBy(() -> membership.put(moved)).isInstanceOf(CannotListenException.class);
+        }
+
+        assertThat(membership.find(Relays.A)).contains(MEMBER);
+        assertThat(names.of(Relays.A)).isEqualTo(MEMBER.name());
     }
 }
