@@ -90,6 +90,29 @@ class ForwarderTest {
         }
     }
 
+    /** A member that ends closes the connections to it, and one that goes on closes those that nobody uses. */
+    @Test
+    void shouldCloseTheUnusedConnectionButNotTheOneThatWaitsWhenBothAreSilent() {
+        try (RawConnection waiting = RawConnection.to(front);
+                RawConnection unused = RawConnection.to(front)) {
+            waiting.send("GET /slow HTTP/1.1\nHost: a\n\n");
+            try (RawConnection slow = origin.accept()) {
+                assertThat(slow.head()).startsWith("GET /slow ");
+                unused.send("GET /version HTTP/1.1\nHost: a\n\n");
+                try (RawConnection fast = origin.accept()) {
+                    fast.head();
+                    fast.send("HTTP/1.1 204 No Content\n\n");
+                    assertThat(unused.head()).startsWith("HTTP/1.1 204");
+                }
+
+                assertThat(unused.isHungUpOn()).isTrue();
+
+                slow.send("HTTP/1.1 204 No Content\n\n");
+                assertThat(waiting.head()).startsWith("HTTP/1.1 204");
+            }
+        }
+    }
+
     @Test
     void shouldDropWhatIsForOneHopOnlyWhenItPassesHeads() {
         try (RawConnection client = RawConnection.to(front)) {

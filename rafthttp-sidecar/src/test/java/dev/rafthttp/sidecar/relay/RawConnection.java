@@ -2,7 +2,7 @@ package dev.rafthttp.sidecar.relay;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -10,17 +10,22 @@ import java.net.SocketException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
-/** One end of a TCP connection that writes and reads bytes as a test tells it. Reading fails after ten seconds of silence. */
+/** One end of a TCP connection that writes and reads bytes as a test tells it. Reading fails after 30 s of silence. */
 final class RawConnection implements AutoCloseable {
-    private static final int SILENCE_MILLIS = 10_000;
+    private static final int SILENCE_MILLIS = 30_000;
+
+    /** The longest beginning that {@link #beginsWith} can look for, in bytes. */
+    private static final int LOOK_AHEAD = 64;
 
     private final Socket socket;
+    private final PushbackInputStream in;
 
     RawConnection(Socket socket) {
         this.socket = socket;
         try {
             socket.setSoTimeout(SILENCE_MILLIS);
             socket.setTcpNoDelay(true);
+            in = new PushbackInputStream(socket.getInputStream(), LOOK_AHEAD);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -52,9 +57,20 @@ final class RawConnection implements AutoCloseable {
     /** Whether the other end closes the connection and says nothing more. */
     boolean isHungUpOn() {
         try {
-            return socket.getInputStream().read() < 0;
+            return in.read() < 0;
         } catch (SocketException reset) {
             return true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Whether what comes next begins with this text. Nothing is consumed. */
+    boolean beginsWith(String text) {
+        try {
+            byte[] next = in.readNBytes(text.length());
+            in.unread(next);
+            return text.equals(new String(next, StandardCharsets.ISO_8859_1));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -79,7 +95,7 @@ final class RawConnection implements AutoCloseable {
 
     byte[] bytes(int count) {
         try {
-            byte[] bytes = socket.getInputStream().readNBytes(count);
+            byte[] bytes = in.readNBytes(count);
             if (bytes.length < count) {
                 throw new IllegalStateException("the connection ended after " + bytes.length + " bytes of " + count);
             }
@@ -116,7 +132,7 @@ final class RawConnection implements AutoCloseable {
 
     private int read() {
         try {
-            return socket.getInputStream().read();
+            return in.read();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -126,7 +142,6 @@ final class RawConnection implements AutoCloseable {
     String rest() {
         ByteArrayOutputStream rest = new ByteArrayOutputStream();
         try {
-            InputStream in = socket.getInputStream();
             for (int next = in.read(); next >= 0; next = in.read()) {
                 rest.write(next);
             }

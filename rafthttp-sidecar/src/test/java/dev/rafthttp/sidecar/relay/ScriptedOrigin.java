@@ -4,11 +4,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 
 /** Listens in place of a member, and answers as a test says. */
 final class ScriptedOrigin implements AutoCloseable {
-    private static final int SILENCE_MILLIS = 10_000;
+    private static final int SILENCE_MILLIS = 30_000;
 
     private final ServerSocket socket;
 
@@ -25,10 +26,24 @@ final class ScriptedOrigin implements AutoCloseable {
         return URI.create("http://127.0.0.1:" + socket.getLocalPort());
     }
 
-    /** The next connection to it. */
+    /** The next connection to it, but for those on which a relay probes its members every few seconds: they get their answer. */
     RawConnection accept() {
+        // More probes than come within the time for which one connection is waited for.
+        for (int probes = 0; probes < 20; probes++) {
+            RawConnection next = new RawConnection(acceptSocket());
+            if (!next.beginsWith("GET /raft/probing")) {
+                return next;
+            }
+            next.head();
+            next.send("HTTP/1.1 200 OK\nConnection: close\nContent-Length: 0\n\n");
+            next.close();
+        }
+        throw new IllegalStateException("only probes came to " + url());
+    }
+
+    private Socket acceptSocket() {
         try {
-            return new RawConnection(socket.accept());
+            return socket.accept();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -45,10 +45,7 @@ import org.slf4j.LoggerFactory;
  * closed, as on a direct link: etcd would take a 502 for the member's own answer.
  */
 public final class Forwarder extends ProxyHandler.Reverse {
-    /**
-     * How long a body may stand still; etcd's {@code ReadTimeout} of its peer server. Longer than any client keeps an unused
-     * connection, so that none is closed at the moment it is used again.
-     */
+    /** How long a request or its answer may stand still; etcd's {@code ReadTimeout} of its peer server. */
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
     /** How long a connection to the next hop is kept unused. WIRE: etcd closes a connection after 5 s of silence. */

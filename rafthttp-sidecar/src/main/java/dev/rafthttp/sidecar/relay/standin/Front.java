@@ -31,6 +31,12 @@ import org.slf4j.LoggerFactory;
 final class Front implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Front.class);
 
+    /**
+     * How long a connection may stay open unused, as at an etcd member. After a member has ended, its front still has the
+     * unused connections of the others, which the member itself would have closed.
+     */
+    private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(5);
+
     private final Server jetty;
     private final GracefulHandler requests;
     private final Duration grace;
@@ -50,7 +56,7 @@ final class Front implements AutoCloseable {
         this.requests = new GracefulHandler(handler);
         this.grace = grace;
         jetty.setErrorHandler(terseErrors());
-        peers = new PeerConnectors(http(), Forwarder.IDLE_TIMEOUT, access, tls, System::nanoTime);
+        peers = new PeerConnectors(http(), UNUSED_TIMEOUT, access, tls, System::nanoTime);
         jetty.setHandler(peers.before(requests));
     }
 
@@ -58,6 +64,8 @@ final class Front implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration();
         // Only the member behind the front decides what a path means.
         http.setUriCompliance(UriCompliance.UNSAFE);
+        // While there is a request. Jetty then puts the connector's own timeout back.
+        http.setIdleTimeout(Forwarder.IDLE_TIMEOUT.toMillis());
         return http;
     }
 
