@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * that they have been taken. It therefore sees no other message.
  */
 final class AnsweringRaft implements Raft {
-    private static final Duration START = Duration.ofSeconds(20);
+    private static final Duration START = Duration.ofMinutes(1);
 
     /** A new cluster of three has three entries, each of which adds a member. */
     private static final long FIRST_INDEX = 3;

@@ -1,7 +1,11 @@
 package dev.rafthttp.conformance.member;
 
+import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.StreamKind;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 
 /** A stream on which the kit sends frames to the implementation, as a peer. Not for several threads. */
@@ -9,16 +13,18 @@ public abstract class Feed implements AutoCloseable {
     /** The push dialect requires a link heartbeat this often; etcd's dialect requires fewer. */
     private static final Duration IDLE = Duration.ofMillis(500);
 
+    final HttpConnection connection;
     private final StreamKind kind;
     private long lastWrite = System.nanoTime();
 
-    Feed(StreamKind kind) {
+    Feed(HttpConnection connection, StreamKind kind) {
+        this.connection = connection;
         this.kind = kind;
     }
 
     /** Sends bytes, which need not be whole frames. Throws if the implementation has closed the stream. */
     public final void write(byte[] bytes) throws IOException {
-        send(bytes);
+        connection.writeChunk(bytes);
         lastWrite = System.nanoTime();
     }
 
@@ -29,11 +35,23 @@ public abstract class Feed implements AutoCloseable {
         }
     }
 
-    abstract void send(byte[] bytes) throws IOException;
-
     /** Whether the implementation closes the stream within a time. */
-    public abstract boolean endsWithin(Duration limit) throws IOException;
+    public final boolean endsWithin(Duration limit) throws IOException {
+        try {
+            read(limit);
+            return false;
+        } catch (SocketTimeoutException goesOn) {
+            return false;
+        } catch (EOFException | SocketException ended) {
+            return true;
+        }
+    }
+
+    /** Reads what the implementation sends on this connection, until the time is over. */
+    abstract void read(Duration limit) throws IOException;
 
     @Override
-    public abstract void close() throws IOException;
+    public final void close() throws IOException {
+        connection.close();
+    }
 }

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 
 /** The node of a sidecar, played by the kit: it sees whole messages, at {@code GET /v1/messages}, and can send some. */
 public final class NodeRaft implements Raft {
-    private static final Duration START = Duration.ofSeconds(20);
+    private static final Duration START = Duration.ofMinutes(1);
 
     private final int port;
     private final long other;

@@ -3,10 +3,7 @@ package dev.rafthttp.conformance.member;
 import dev.rafthttp.conformance.wire.Head;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.StreamKind;
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 
 /**
@@ -16,13 +13,11 @@ import java.time.Duration;
 final class PulledFeed extends Feed {
     private static final Duration PAUSE = Duration.ofMillis(600);
 
-    private final HttpConnection connection;
     private final Head request;
     private boolean isTaken;
 
     PulledFeed(HttpConnection connection, StreamKind kind, Head request) {
-        super(kind);
-        this.connection = connection;
+        super(connection, kind);
         this.request = request;
     }
 
@@ -47,25 +42,9 @@ final class PulledFeed extends Feed {
     }
 
     @Override
-    void send(byte[] bytes) throws IOException {
-        connection.writeChunk(bytes);
-    }
-
-    @Override
-    public boolean endsWithin(Duration limit) throws IOException {
-        try {
-            connection.within(limit);
-            Head more = connection.readHead();
-            throw new IOException("a second request came on a stream: " + more.start());
-        } catch (SocketTimeoutException goesOn) {
-            return false;
-        } catch (EOFException | SocketException ended) {
-            return true;
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        connection.close();
+    void read(Duration limit) throws IOException {
+        connection.within(limit);
+        Head more = connection.readHead();
+        throw new IOException("a second request came on a stream: " + more.start());
     }
 }

@@ -5,21 +5,16 @@ import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 
 /** A stream of the push dialect: the body of a {@code POST}, whose answer has the acknowledgements. */
 public final class PushedFeed extends Feed {
-    private final HttpConnection connection;
     private final DataInputStream acknowledgements;
 
     /** Opens a stream, and throws if it is refused. */
     PushedFeed(HttpConnection connection, StreamKind kind, Request request) throws IOException {
-        super(kind);
-        this.connection = connection;
+        super(connection, kind);
         connection.send(request);
         Head proceed = connection.readHead();
         Head accepted = proceed.status() == 100 ? connection.readHead() : proceed;
@@ -30,11 +25,6 @@ public final class PushedFeed extends Feed {
         this.acknowledgements = new DataInputStream(connection.body(accepted));
     }
 
-    @Override
-    void send(byte[] bytes) throws IOException {
-        connection.writeChunk(bytes);
-    }
-
     /** The next acknowledgement: how many messages of this stream have been delivered. */
     public long acknowledged(Duration limit) throws IOException {
         connection.within(limit);
@@ -42,22 +32,10 @@ public final class PushedFeed extends Feed {
     }
 
     @Override
-    public boolean endsWithin(Duration limit) throws IOException {
+    void read(Duration limit) throws IOException {
         long end = System.nanoTime() + limit.toNanos();
-        try {
-            for (long left = limit.toNanos(); left > 0; left = end - System.nanoTime()) {
-                acknowledged(Duration.ofNanos(left));
-            }
-            return false;
-        } catch (SocketTimeoutException goesOn) {
-            return false;
-        } catch (EOFException | SocketException ended) {
-            return true;
+        for (long left = limit.toNanos(); left > 0; left = end - System.nanoTime()) {
+            acknowledged(Duration.ofNanos(left));
         }
-    }
-
-    @Override
-    public void close() throws IOException {
-        connection.close();
     }
 }

@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /** The member behind a relay, played by the kit: it sees whole messages, in the streams for which it asks the relay. */
 final class RelayedRaft implements Raft {
-    private static final Duration START = Duration.ofSeconds(20);
+    private static final Duration START = Duration.ofMinutes(1);
 
     private final Consumer<Taken> taken;
     private final List<Tail> tails = new ArrayList<>();
