@@ -25,10 +25,10 @@ func main() {
 	data := flag.String("data", "data", "the folder of the log")
 	listen := flag.String("listen", "127.0.0.1:8080", "where clients reach the keys")
 	flag.Parse()
-	urls := map[uint64]string{}
+	urls := map[uint64][]string{}
 	for _, each := range strings.Split(*members, ",") {
 		member, url, _ := strings.Cut(each, "=")
-		urls[must(parse(member))] = url
+		urls[must(parse(member))] = []string{url}
 	}
 	store := open(must(parse(*id)), urls, *data, *join)
 	go store.run(sidecar.Config{URL: *node, Member: store.id, Cluster: must(parse(*cluster)), Stop: func(err error) {
@@ -68,7 +68,7 @@ func (s *store) handler() http.Handler {
 		return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})
 	})
 	// A read goes through the log too, so that it sees every write before it.
-	handle("GET /kv/{name}", func(ctx context.Context, key, _ string) (string, error) {
+	handle("GET /kv/{name...}", func(ctx context.Context, key, _ string) (string, error) {
 		return s.propose(ctx, command{Key: key})
 	})
 	handle("PUT /members/{name}", s.changeMember)

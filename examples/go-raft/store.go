@@ -34,7 +34,7 @@ type command struct {
 // state is what all members have alike.
 type state struct {
 	Keys    map[string]string
-	URLs    map[uint64]string
+	URLs    map[uint64][]string
 	Removed []uint64
 }
 
@@ -50,7 +50,7 @@ type store struct {
 	applied uint64
 }
 
-func open(id uint64, urls map[uint64]string, folder string, join bool) *store {
+func open(id uint64, urls map[uint64][]string, folder string, join bool) *store {
 	s := &store{id: id, disk: openDisk(folder), state: state{Keys: map[string]string{}, URLs: urls}}
 	s.restore(must(s.disk.Snapshot()))
 	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.disk, Applied: s.applied,
@@ -61,7 +61,7 @@ func open(id uint64, urls map[uint64]string, folder string, join bool) *store {
 	}
 	var peers []raft.Peer
 	for _, member := range slices.Sorted(maps.Keys(urls)) {
-		peers = append(peers, raft.Peer{ID: member, Context: []byte(urls[member])})
+		peers = append(peers, raft.Peer{ID: member, Context: []byte(urls[member][0])})
 	}
 	s.node = raft.StartNode(config, peers)
 	return s
@@ -110,7 +110,7 @@ func (s *store) apply(entry *raftpb.Entry) bool {
 		change := &raftpb.ConfChange{}
 		must(0, proto.Unmarshal(entry.Data, change))
 		s.members = s.node.ApplyConfChange(change)
-		s.state.URLs[change.GetNodeId()] = string(change.Context)
+		s.state.URLs[change.GetNodeId()] = []string{string(change.Context)}
 		if change.GetType() == raftpb.ConfChangeRemoveNode {
 			delete(s.state.URLs, change.GetNodeId())
 			s.state.Removed = append(s.state.Removed, change.GetNodeId())
@@ -125,7 +125,11 @@ func (s *store) apply(entry *raftpb.Entry) bool {
 		if c.IsWrite {
 			s.state.Keys[c.Key] = c.Value
 		}
-		s.done(c.ID, s.state.Keys[c.Key])
+		result := s.state.Keys[c.Key]
+		if c.Key == "" {
+			result = string(must(json.Marshal(s.state.Keys)))
+		}
+		s.done(c.ID, result)
 	}
 	return false
 }
@@ -138,11 +142,7 @@ func (s *store) done(id uint64, result string) {
 
 // setPeers gives the sidecar the members that are in the log.
 func (s *store) setPeers(client *etcdraft.Client) {
-	peers := sidecar.Peers{URLs: map[uint64][]string{}, Removed: s.state.Removed}
-	for id, url := range s.state.URLs {
-		peers.URLs[id] = []string{url}
-	}
-	client.SetPeers(peers)
+	client.SetPeers(sidecar.Peers{URLs: s.state.URLs, Removed: s.state.Removed})
 }
 
 func (s *store) makeSnapshot() {
@@ -162,7 +162,7 @@ func (s *store) restore(snapshot *raftpb.Snapshot) {
 	}
 }
 
-// propose returns the value that the key has when the command is applied here.
+// propose returns the value that the key has when the command is applied here. Without a key, these are all, as JSON.
 func (s *store) propose(ctx context.Context, c command) (string, error) {
 	return s.await(ctx, func(ctx context.Context, id uint64) error {
 		c.ID = id

@@ -12,7 +12,8 @@ use slog::Logger;
 use crate::disk::Disk;
 use crate::{Result, parse};
 
-const TICK: Duration = Duration::from_millis(100);
+/// raft-rs sends a heartbeat after 2 of them, and holds an election after 20 to 40.
+const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 /// There is a snapshot after so many entries. A follower that is a tenth of them behind needs none.
 const SNAPSHOT_EVERY: u64 = 1000;
@@ -138,7 +139,8 @@ impl Store {
             if let Some(value) = value {
                 keys.insert(key.clone(), value);
             }
-            result = keys.get(&key).cloned().unwrap_or_default();
+            let value = keys.get(&key).cloned().unwrap_or_default();
+            result = if key.is_empty() { serde_json::to_string(keys)? } else { value };
         }
         if let Some((_, waits)) = self.waiting.remove(&entry.context[..]) {
             drop(waits.send(Ok(result)));
@@ -156,7 +158,7 @@ impl Store {
     fn ask(&mut self, id: Vec<u8>, what: &str, body: String) -> Result<Option<String>> {
         match what.split('/').collect::<Vec<_>>()[..] {
             ["PUT", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, Some(body)))?)?,
-            // A read goes through the log too, so that it sees every write before it.
+            // A read goes through the log too, so that it sees every write before it. An empty key reads all, as JSON.
             ["GET", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, None::<String>))?)?,
             ["PUT" | "DELETE", "members", member] => {
                 let mut change = ConfChange::default();

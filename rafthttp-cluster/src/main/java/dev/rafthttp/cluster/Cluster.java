@@ -33,7 +33,7 @@ final class Cluster implements AutoCloseable {
      */
     Cluster(Kind kind, Path folder) {
         this.kind = kind;
-        this.compose = new Compose(folder.resolve(kind.file()), "rafthttp-test-" + kind.label());
+        this.compose = new Compose(folder.resolve(kind.file()), kind.environment(), "rafthttp-test-" + kind.label());
     }
 
     /**

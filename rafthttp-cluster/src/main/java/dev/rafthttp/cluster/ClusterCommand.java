@@ -42,6 +42,13 @@ final class ClusterCommand implements Callable<Integer> {
             description = "key-value nodes with sidecars, or etcd members with relays (default: one after the other)")
     private List<String> clusters = List.of();
 
+    @Option(
+            names = "--node",
+            paramLabel = "microraft|go|rust",
+            description = "the nodes of the cluster kv: rafthttp node, examples/go-raft or examples/rust-raft; may be"
+                    + " repeated (default microraft). Without --cluster, only kv is broken then")
+    private List<String> nodes = List.of();
+
     @Option(names = "--scenario", paramLabel = "NAME", description = "one of them; may be repeated (default: all)")
     private List<String> wanted = List.of();
 
@@ -120,17 +127,30 @@ final class ClusterCommand implements Callable<Integer> {
     }
 
     private List<Kind> kinds() {
+        List<Kind> kv = nodes.isEmpty()
+                ? List.of(Kind.KV)
+                : nodes.stream().map(this::kindOf).toList();
         if (clusters.isEmpty()) {
-            return List.of(Kind.values());
+            return nodes.isEmpty() ? List.of(Kind.KV, Kind.ETCD) : kv;
         }
         List<Kind> kinds = new ArrayList<>();
         for (String name : clusters) {
-            kinds.add(Arrays.stream(Kind.values())
-                    .filter(kind -> kind.label().equals(name))
-                    .findFirst()
-                    .orElseThrow(() -> wrong("--cluster", name, "kv or etcd")));
+            switch (name) {
+                case "kv" -> kinds.addAll(kv);
+                case "etcd" -> kinds.add(Kind.ETCD);
+                default -> throw wrong("--cluster", name, "kv or etcd");
+            }
         }
         return kinds;
+    }
+
+    private Kind kindOf(String node) {
+        return switch (node) {
+            case "microraft" -> Kind.KV;
+            case "go" -> Kind.KV_GO;
+            case "rust" -> Kind.KV_RUST;
+            default -> throw wrong("--node", node, "microraft, go or rust");
+        };
     }
 
     private List<Scenario> scenarios() {

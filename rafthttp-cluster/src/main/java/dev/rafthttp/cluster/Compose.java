@@ -19,16 +19,19 @@ final class Compose implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     private final Path file;
+    private final List<String> environment;
     private final String project;
     private final List<String> program;
 
     /**
      * Prepares the containers; nothing is started yet.
      *
+     * @param environment the variables that the file reads, each as {@code NAME=VALUE}
      * @param project a name that no other containers have
      */
-    Compose(Path file, String project) {
+    Compose(Path file, List<String> environment, String project) {
         this.file = file;
+        this.environment = environment;
         this.project = project;
         this.program = program();
     }
@@ -92,7 +95,12 @@ final class Compose implements AutoCloseable {
     }
 
     private List<String> command() {
-        List<String> command = new ArrayList<>(program);
+        List<String> command = new ArrayList<>();
+        if (!environment.isEmpty()) {
+            command.add("env");
+            command.addAll(environment);
+        }
+        command.addAll(program);
         command.addAll(List.of("--project-name", project, "--file", file.toString()));
         return command;
     }

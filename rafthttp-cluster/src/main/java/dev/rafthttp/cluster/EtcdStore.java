@@ -11,18 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A client of an etcd member's JSON gateway, where keys and values are in base64, and 64-bit numbers are strings. */
-final class EtcdStore implements Store {
+record EtcdStore(Http http, URI url) implements Store {
     private static final String FIRST_KEY = "\0";
     /** The end of a range that has no end. */
     private static final String NO_END = "\0";
-
-    private final Http http;
-    private final URI url;
-
-    EtcdStore(Http http, URI url) {
-        this.http = http;
-        this.url = url;
-    }
 
     @Override
     public void put(String key, String value) throws IOException, InterruptedException {

@@ -12,16 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A client of a node of the demo's key-value store, {@code rafthttp node}. */
-final class KvNodeStore implements Store {
+record KvNodeStore(Http http, URI url) implements Store {
     private static final int NOT_FOUND = 404;
-
-    private final Http http;
-    private final URI url;
-
-    KvNodeStore(Http http, URI url) {
-        this.http = http;
-        this.url = url;
-    }
 
     @Override
     public void put(String key, String value) throws IOException, InterruptedException {

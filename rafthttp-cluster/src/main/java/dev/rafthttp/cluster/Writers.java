@@ -22,7 +22,7 @@ final class Writers implements AutoCloseable {
     private static final int PER_MEMBER = 2;
 
     /** The pause between two writes of one client. Without it, the writers would use all processors. */
-    private static final long PAUSE_MILLIS = 20;
+    private static final long PAUSE_MILLIS = 50;
 
     private static final long CLOSE_SECONDS = 30;
 

@@ -48,6 +48,8 @@ class ComposeFilesTest {
         command.set(command.size() - 1, "--file");
         command.addAll(List.of(ROOT.resolve(kind.file()).toString(), "config"));
 
+        command.addAll(0, kind.environment());
+        command.add(0, "env");
         Process process = new ProcessBuilder(command)
                 .redirectOutput(output.toFile())
                 .redirectError(errors.toFile())

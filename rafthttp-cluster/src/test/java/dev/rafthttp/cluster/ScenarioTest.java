@@ -46,6 +46,7 @@ class ScenarioTest {
     @ParameterizedTest
     @CsvSource({
         "--cluster=k8s, '--cluster is k8s, expected kv or etcd'",
+        "--node=java, '--node is java, expected microraft, go or rust'",
         "--faults=0, '--faults is 0, expected 1 to 1000'",
         "--scenario=nonsense, '--scenario is nonsense, expected one of kill-node, kill-sidecar'",
         "--seed=x, '--seed'"

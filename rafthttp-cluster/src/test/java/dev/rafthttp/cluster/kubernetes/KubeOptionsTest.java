@@ -53,7 +53,7 @@ class KubeOptionsTest {
                 System.out,
                 System.err,
                 mistakes,
-                List.of(new SidecarCommand(mistakes, System.err, new CountDownLatch(0))));
+                List.of(new SidecarCommand(mistakes, new CountDownLatch(0))));
     }
 
     private static CommandSpec sidecar() {
