@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             MetricsCost.class,
             PageCost.class,
             Soak.class,
+            Writes.class,
             Codecs.class,
             Compare.class,
             Attacks.class,

@@ -179,6 +179,8 @@ class CommandsTest {
         "compare --peers pigeon, pigeon",
         "compare --short --scenario soak, soak cannot be run with --short",
         "paced --seconds 0, --seconds is 0",
+        "writes --writers 0, --writers is 0",
+        "writes --stores pigeon, pigeon",
     })
     void shouldSayWhatIsWrongWhenAnArgumentIs(String arguments, String said) {
         int status = run(arguments.split(" "));

@@ -1,0 +1,97 @@
+package etcdraft
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// waiting is how many messages wait for a peer. The transports that it is compared with have as many.
+const waiting = 4096
+
+// posts is the transport that is quickest to write: each message is a request of its own. One goroutine for each peer keeps their
+// order.
+type posts struct {
+	node   raft.Node
+	queues map[uint64]chan *raftpb.Message
+}
+
+func (p *posts) addPeer(id uint64, url string) {
+	queue := make(chan *raftpb.Message, waiting)
+	p.queues[id] = queue
+	go func() {
+		for m := range queue {
+			err := post(url, m)
+			if err != nil {
+				p.node.ReportUnreachable(id)
+			}
+			p.reportSnapshot(m, err == nil)
+		}
+	}()
+}
+
+func (p *posts) Send(messages []*raftpb.Message) {
+	for _, m := range messages {
+		select {
+		case p.queues[m.GetTo()] <- m:
+		default:
+			// The node's loop is here, which must not wait for what it would take itself.
+			go func() {
+				p.node.ReportUnreachable(m.GetTo())
+				p.reportSnapshot(m, false)
+			}()
+		}
+	}
+}
+
+func (p *posts) reportSnapshot(m *raftpb.Message, received bool) {
+	if m.GetType() == raftpb.MsgSnap {
+		status := raft.SnapshotFailure
+		if received {
+			status = raft.SnapshotFinish
+		}
+		p.node.ReportSnapshot(m.GetTo(), status)
+	}
+}
+
+func post(url string, m *raftpb.Message) error {
+	body, err := proto.Marshal(m)
+	if err != nil {
+		return err
+	}
+	answer, err := http.Post(url, "application/protobuf", bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	// The connection is used again only if the answer has been read.
+	_, err = io.Copy(io.Discard, answer.Body)
+	answer.Body.Close()
+	return err
+}
+
+func (p *posts) Handler() http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		m := &raftpb.Message{}
+		if err == nil {
+			err = proto.Unmarshal(body, m)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		if m.GetType() == raftpb.MsgProp {
+			// Raft may hold a proposal until there is a leader, whose messages must not wait behind it.
+			go p.node.Step(context.Background(), m)
+			return
+		}
+		if err := p.node.Step(r.Context(), m); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
+	})
+}

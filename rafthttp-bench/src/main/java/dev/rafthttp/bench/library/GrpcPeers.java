@@ -1,0 +1,145 @@
+package dev.rafthttp.bench.library;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.demo.kv.PeerLink;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A transport on gRPC: one stream of messages to each peer, without queues and reports. A stream that breaks is not opened
+ * again, because here all members live until the end.
+ */
+final class GrpcPeers implements PeerLink {
+    private static final String SERVICE = "raft";
+    private static final MethodDescriptor<Message, Message> METHOD = MethodDescriptor.<Message, Message>newBuilder()
+            .setType(MethodType.BIDI_STREAMING)
+            .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "messages"))
+            .setRequestMarshaller(ProtoUtils.marshaller(Message.getDefaultInstance()))
+            .setResponseMarshaller(ProtoUtils.marshaller(Message.getDefaultInstance()))
+            .build();
+
+    private final Server server;
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final Map<Long, StreamObserver<Message>> streams = new HashMap<>();
+
+    /**
+     * @param port where to listen on loopback
+     * @param peers the ports of the others
+     */
+    GrpcPeers(int port, Map<MemberId, Integer> peers, RaftCallback callback) {
+        server = NettyServerBuilder.forAddress(address(port))
+                .directExecutor()
+                .addService(ServerServiceDefinition.builder(SERVICE)
+                        .addMethod(METHOD, ServerCalls.asyncBidiStreamingCall(answers -> new Received(callback)))
+                        .build())
+                .build();
+        peers.forEach((peer, at) -> {
+            ManagedChannel channel = NettyChannelBuilder.forAddress(address(at))
+                    .usePlaintext()
+                    .directExecutor()
+                    .build();
+            channels.add(channel);
+            streams.put(
+                    peer.value(),
+                    ClientCalls.asyncBidiStreamingCall(
+                            // Members do not start at the same time.
+                            channel.newCall(METHOD, CallOptions.DEFAULT.withWaitForReady()), new Answers()));
+        });
+    }
+
+    private static InetSocketAddress address(int port) {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    }
+
+    @Override
+    public void start() {
+        try {
+            server.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void send(Message message) {
+        StreamObserver<Message> stream = streams.get(message.getTo());
+        if (stream == null) {
+            throw new IllegalArgumentException("there is no member " + message.getTo());
+        }
+        stream.onNext(message);
+    }
+
+    @Override
+    public boolean isConnected() {
+        return true;
+    }
+
+    @Override
+    public boolean isReachable(MemberId peer) {
+        return true;
+    }
+
+    @Override
+    public void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        server.shutdownNow();
+    }
+
+    private record Received(RaftCallback callback) implements StreamObserver<Message> {
+        @Override
+        public void onNext(Message message) {
+            try {
+                callback.process(message);
+            } catch (Exception e) {
+                throw new IllegalStateException("a message cannot be taken", e);
+            }
+        }
+
+        @Override
+        public void onError(Throwable closed) {
+            // The other member ends first.
+        }
+
+        @Override
+        public void onCompleted() {}
+    }
+
+    /** The direction back, which is not used. */
+    private static final class Answers implements StreamObserver<Message> {
+        @Override
+        public void onError(Throwable cause) {
+            if (Status.fromThrowable(cause).getCode() != Status.Code.UNAVAILABLE) {
+                throw new IllegalStateException("a stream broke", cause);
+            }
+        }
+
+        @Override
+        public void onCompleted() {}
+
+        @Override
+        public void onNext(Message message) {
+            throw new IllegalStateException("an answer where none is sent: " + message.getType());
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package dev.rafthttp.bench.library;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.demo.kv.PeerLink;
+import dev.rafthttp.member.MemberId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** MicroRaft with a transport on gRPC as its users write it themselves. */
+public final class MicroRaftOverGrpc extends MicroRaftStore {
+
+    public MicroRaftOverGrpc(Path folder, List<Integer> ports) throws IOException {
+        start(folder, ports);
+    }
+
+    @Override
+    PeerLink link(int index, List<Integer> ports, RaftCallback callback) {
+        Map<MemberId, Integer> peers = new HashMap<>();
+        for (int i = 0; i < ports.size(); i++) {
+            if (i != index) {
+                peers.put(member(i), ports.get(i));
+            }
+        }
+        return new GrpcPeers(ports.get(index), peers, callback);
+    }
+}

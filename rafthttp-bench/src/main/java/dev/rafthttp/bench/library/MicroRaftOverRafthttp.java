@@ -1,0 +1,34 @@
+package dev.rafthttp.bench.library;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.demo.kv.PeerLink;
+import dev.rafthttp.demo.kv.TransportLink;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+
+/** MicroRaft with this project's transport. */
+public final class MicroRaftOverRafthttp extends MicroRaftStore {
+    private static final String LOOPBACK = "127.0.0.1";
+
+    public MicroRaftOverRafthttp(Path folder, List<Integer> ports) throws IOException {
+        start(folder, ports);
+    }
+
+    @Override
+    PeerLink link(int index, List<Integer> ports, RaftCallback callback) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(
+                        TransportConfig.builder(member(index), CLUSTER).build(), callback)
+                .listen(LOOPBACK, ports.get(index))
+                .build();
+        for (int i = 0; i < ports.size(); i++) {
+            if (i != index) {
+                transport.addPeer(member(i), List.of(URI.create("http://" + LOOPBACK + ":" + ports.get(i))));
+            }
+        }
+        return new TransportLink(transport);
+    }
+}

@@ -1,0 +1,67 @@
+package dev.rafthttp.bench.writes;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Writes one key through a store of {@code examples/}, over a connection of its own. An HTTP client of Java's would take as much
+ * CPU time as the store, which has to share the cores with it.
+ */
+final class HttpWriter implements Writer, AutoCloseable {
+    private static final int HEAD_BYTES = 4_096;
+    private static final String OK = "HTTP/1.1 200";
+    private static final String END_OF_HEAD = "\r\n\r\n";
+
+    private final SocketChannel socket;
+    private final ByteBuffer request;
+    private final ByteBuffer answer;
+    private final int size;
+
+    /** @param size of the value, in bytes */
+    HttpWriter(URI store, String key, int size) throws IOException {
+        this.size = size;
+        String head = "PUT /kv/" + key + " HTTP/1.1\r\nHost: " + store.getAuthority() + "\r\nContent-Length: " + size;
+        request = ByteBuffer.wrap((head + END_OF_HEAD + "x".repeat(size)).getBytes(StandardCharsets.US_ASCII));
+        answer = ByteBuffer.allocate(HEAD_BYTES + size);
+        socket = SocketChannel.open(new InetSocketAddress(store.getHost(), store.getPort()));
+        socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    }
+
+    @Override
+    public void write() throws IOException {
+        request.rewind();
+        while (request.hasRemaining()) {
+            socket.write(request);
+        }
+        answer.clear();
+        while (!isWhole()) {
+            if (socket.read(answer) < 0) {
+                throw new IOException("the store has closed the connection after: " + text());
+            }
+        }
+    }
+
+    /** The store answers with the value that it has written. */
+    private boolean isWhole() throws IOException {
+        String text = text();
+        int head = text.indexOf(END_OF_HEAD);
+        if (head >= 0 && !text.startsWith(OK)) {
+            throw new IOException("the store refuses the write: " + text);
+        }
+        return head >= 0 && text.length() == head + END_OF_HEAD.length() + size;
+    }
+
+    private String text() {
+        return new String(answer.array(), 0, answer.position(), StandardCharsets.US_ASCII);
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

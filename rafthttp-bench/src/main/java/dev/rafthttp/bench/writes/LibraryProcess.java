@@ -1,0 +1,96 @@
+package dev.rafthttp.bench.writes;
+
+import dev.rafthttp.bench.link.ServiceProcess;
+import dev.rafthttp.bench.measure.ProcessCpu;
+import java.io.BufferedReader;
+import java.io.Closeable;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A process with three members and their clients. It takes a line for each measurement, and answers with its {@link Sample}.
+ *
+ * <p>A store is a class with a constructor for a folder and the members' ports. It is a {@code BiConsumer} of a key and its
+ * value, which returns when the write has been applied, so that stores need nothing of this module.
+ */
+public final class LibraryProcess {
+    private static final int MEMBERS = 3;
+    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private LibraryProcess() {}
+
+    /**
+     * Runs a store and its clients until the standard input ends.
+     *
+     * @param args the store's class, the folder for its logs, and the bytes of a value
+     */
+    public static void main(String[] args) {
+        try {
+            run(args);
+        } catch (Exception e) {
+            e.printStackTrace();
+            System.exit(1);
+        }
+        // Some libraries leave threads behind.
+        System.exit(0);
+    }
+
+    private static void run(String[] args) throws Exception {
+        List<Integer> ports = Stream.generate(ServiceProcess::freeUrl)
+                .limit(MEMBERS)
+                .map(URI::getPort)
+                .toList();
+        Object store =
+                Class.forName(args[0]).getConstructor(Path.class, List.class).newInstance(Path.of(args[1]), ports);
+        @SuppressWarnings("unchecked")
+        BiConsumer<String, byte[]> puts = (BiConsumer<String, byte[]>) store;
+        byte[] value = new byte[Integer.parseInt(args[2])];
+        awaitLeader(() -> puts.accept("first", value));
+        System.out.println(Sample.LINE);
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
+        for (@Nullable String line = input.readLine(); line != null; line = input.readLine()) {
+            String[] numbers = line.split(" ", -1);
+            System.out.println(measure(puts, value, Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1])));
+        }
+        ((Closeable) store).close();
+    }
+
+    private static String measure(BiConsumer<String, byte[]> puts, byte[] value, int writers, int seconds)
+            throws InterruptedException {
+        List<Writer> load = IntStream.range(0, writers)
+                .<Writer>mapToObj(i -> () -> puts.accept("writer-" + i, value))
+                .toList();
+        ProcessCpu cpu = new ProcessCpu();
+        long cpuBefore = cpu.nanos();
+        long start = System.nanoTime();
+        Histogram latencies = WriteLoad.run(load, TimeUnit.SECONDS.toNanos(seconds));
+        return Sample.of(latencies, System.nanoTime() - start, cpu.nanos() - cpuBefore, 0)
+                .toLine();
+    }
+
+    private static void awaitLeader(Runnable write) {
+        long end = System.nanoTime() + START_NANOS;
+        while (true) {
+            try {
+                write.run();
+                return;
+            } catch (RuntimeException notYet) {
+                if (System.nanoTime() - end > 0) {
+                    throw notYet;
+                }
+                LockSupport.parkNanos(LOOK_EVERY_NANOS);
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package dev.rafthttp.bench.library;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.bench.link.ServiceProcess;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MicroRaftStoreTest {
+    @ParameterizedTest
+    @ValueSource(classes = {MicroRaftOverRafthttp.class, MicroRaftOverGrpc.class})
+    void shouldAcknowledgeAWriteWhenItHasALeader(Class<? extends MicroRaftStore> type, @TempDir Path folder)
+            throws Exception {
+        List<Integer> ports = Stream.generate(ServiceProcess::freeUrl)
+                .limit(3)
+                .map(URI::getPort)
+                .toList();
+        try (MicroRaftStore store = type.getConstructor(Path.class, List.class).newInstance(folder, ports)) {
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsInstanceOf(RuntimeException.class)
+                    .untilAsserted(() -> store.accept("key", new byte[] {1}));
+        }
+    }
+}
