@@ -123,7 +123,7 @@ class CoupledDialTest {
 
         await().until(message::isClosed);
         await().during(Duration.ofMillis(200)).until(() -> !msgApp.isClosed());
-        assertThat(coupler.events()).hasSize(3).endsWith("closed message INBOUND");
+        await().untilAsserted(() -> assertThat(coupler.events()).hasSize(3).endsWith("closed message INBOUND"));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.eclipse.jetty.client.HttpClient;
@@ -20,12 +21,15 @@ class PeerHttpClientTest {
         HttpClient http = clients.jetty();
         try (ScriptedPeer peer = ScriptedPeer.listening()) {
             clients.start();
-            assertThat(http.newRequest(peer.url()).send().getStatus()).isEqualTo(404);
-            assertThat(http.getDestinations()).hasSize(1);
+            // Again, because a connection that gets no processor for two seconds has expired before it is open.
+            await().ignoreExceptionsInstanceOf(ExecutionException.class).until(() -> {
+                assertThat(http.newRequest(peer.url()).send().getStatus()).isEqualTo(404);
+                return http.getDestinations().size() == 1;
+            });
 
             await().until(() -> http.getDestinations().isEmpty());
 
-            assertThat(peer.open()).isZero();
+            await().until(() -> peer.open() == 0);
         } finally {
             clients.stop();
             executor.shutdown();

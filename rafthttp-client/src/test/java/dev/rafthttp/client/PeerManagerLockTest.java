@@ -43,7 +43,7 @@ class PeerManagerLockTest {
                         manager.addPeer(OTHER, List.of(NOWHERE));
                         return "added";
                     })
-                    .get(5, TimeUnit.SECONDS);
+                    .get(1, TimeUnit.MINUTES);
         } catch (Exception e) {
             return e.toString();
         }

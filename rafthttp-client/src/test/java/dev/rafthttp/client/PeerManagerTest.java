@@ -368,7 +368,7 @@ class PeerManagerTest {
     void shouldHoldNoLockWhenItAsksThePolicy() {
         configure(config().remotes(
                         (id, urls) -> CompletableFuture.runAsync(() -> manager.removePeer(OTHER))
-                                .orTimeout(5, TimeUnit.SECONDS)
+                                .orTimeout(1, TimeUnit.MINUTES)
                                 .handle((done, failure) -> failure == null)
                                 .join(),
                         16));
@@ -508,7 +508,7 @@ class PeerManagerTest {
         manager.send(snapshot(1));
         await().until(() -> peer.open() == 3);
 
-        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
 
         await().until(() -> peer.open() == 0);
     }
@@ -530,7 +530,7 @@ class PeerManagerTest {
                 .build();
         manager.send(large);
 
-        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
 
         assertThat(lane(manager, Lane.MESSAGE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.MESSAGE).inDoubt()).isEqualTo(1);

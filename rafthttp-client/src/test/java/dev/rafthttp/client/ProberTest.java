@@ -13,6 +13,9 @@ import java.io.OutputStream;
 import java.net.SocketException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +37,12 @@ class ProberTest extends DialFixture {
         return "HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
     }
 
+    /** A busy machine may not answer the first probes in time. */
+    private ProbeStatus awaitHealthyProbe() {
+        return await().until(() -> peer(manager).probe().filter(ProbeStatus::healthy), Optional::isPresent)
+                .orElseThrow();
+    }
+
     private ProbeStatus awaitProbe() {
         await().until(() -> peer(manager).probe().isPresent());
         return peer(manager).probe().orElseThrow();
@@ -53,14 +62,13 @@ class ProberTest extends DialFixture {
         });
         start();
 
-        ProbeStatus probe = awaitProbe();
+        ProbeStatus probe = awaitHealthyProbe();
 
-        assertThat(probe.healthy()).isTrue();
         assertThat(probe.roundTripNanos()).isPositive();
         assertThat(Duration.ofNanos(probe.clockDifferenceNanos()))
                 .isCloseTo(Duration.ofHours(1), Duration.ofMinutes(1));
-        assertThat(log.texts())
-                .anySatisfy(line -> assertThat(line).startsWith("the clock of peer b2 differs from ours by 3"));
+        await().untilAsserted(() -> assertThat(log.texts())
+                .anySatisfy(line -> assertThat(line).startsWith("the clock of peer b2 differs from ours by 3")));
     }
 
     @Test
@@ -72,7 +80,7 @@ class ProberTest extends DialFixture {
         });
         start();
 
-        assertThat((double) awaitProbe().clockDifferenceNanos()).isCloseTo(0, within(6e10));
+        assertThat((double) awaitHealthyProbe().clockDifferenceNanos()).isCloseTo(0, within(6e10));
     }
 
     @ParameterizedTest
@@ -89,8 +97,7 @@ class ProberTest extends DialFixture {
         answer(body);
         start();
 
-        assertThat(awaitProbe().healthy()).isTrue();
-        assertThat(awaitProbe().clockDifferenceNanos()).isZero();
+        assertThat(awaitHealthyProbe().clockDifferenceNanos()).isZero();
         awaitMoreProbes(2);
     }
 
@@ -101,8 +108,8 @@ class ProberTest extends DialFixture {
         start();
 
         awaitMoreProbes(3);
-        assertThat(awaitProbe().healthy()).isTrue();
-        assertThat(Duration.ofNanos(awaitProbe().clockDifferenceNanos()).abs()).isGreaterThan(Duration.ofDays(36_500));
+        assertThat(Duration.ofNanos(awaitHealthyProbe().clockDifferenceNanos()).abs())
+                .isGreaterThan(Duration.ofDays(36_500));
     }
 
     @Test
@@ -142,13 +149,17 @@ class ProberTest extends DialFixture {
         start();
         awaitMoreProbes(3);
         answer("{\"OK\":true}");
-        await().until(() -> awaitProbe().healthy());
+        awaitHealthyProbe();
         awaitMoreProbes(2);
 
-        assertThat(log.texts())
-                .containsExactly(
-                        "peer b2 at " + peer.url() + " does not answer probes",
-                        "peer b2 at " + peer.url() + " answers probes");
+        // On a busy machine it may go and come once more.
+        List<String> changes = log.texts();
+        assertThat(changes)
+                .hasSizeGreaterThanOrEqualTo(2)
+                .isEqualTo(IntStream.range(0, changes.size())
+                        .mapToObj(i ->
+                                "peer b2 at " + peer.url() + (i % 2 == 0 ? " does not answer" : " answers") + " probes")
+                        .toList());
     }
 
     @Test

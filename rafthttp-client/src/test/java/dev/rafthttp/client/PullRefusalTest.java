@@ -74,6 +74,8 @@ class PullRefusalTest extends DialFixture {
 
         await().until(() ->
                 peer.heads(PULL_MSGAPP).size() >= 3 && peer.heads(PULL_MESSAGE).size() >= 3);
+        // Reports have threads of their own.
+        await().until(() -> !reports.removals().isEmpty());
         assertThat(reports.removals())
                 .singleElement()
                 .satisfies(cause -> assertThat(cause).hasMessageContaining("peer b2 at " + peer.url()));
@@ -101,7 +103,7 @@ class PullRefusalTest extends DialFixture {
         assertThat(log.texts())
                 .hasSize(2)
                 .allSatisfy(line -> assertThat(line).contains(" answered " + status.substring(0, 3)));
-        assertThat(reports.unreachable()).contains(REMOTE);
+        await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
     }
 
@@ -194,9 +196,10 @@ class PullRefusalTest extends DialFixture {
         start(pullConfig().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> hungUp.get() >= 4);
+        // Each dial that is given up leaves more time for the next, and the first may fail in another way.
         assertThat(log.texts())
-                .anySatisfy(line ->
-                        assertThat(line).contains("peer b2 at " + peer.url() + " did not answer within 300 ms; "));
+                .anySatisfy(line -> assertThat(line)
+                        .containsPattern("peer b2 at " + peer.url() + " did not answer within (300|600|1200) ms; "));
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The ends of streams that we read in etcd's dialect, and the dials after them. */
 class PullStreamEndTest {
-    private static final Duration TIMEOUT = Duration.ofMillis(500);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int REDIALS = 100;
 
     private final RecordingCallback raft = new RecordingCallback();
@@ -93,12 +94,23 @@ class PullStreamEndTest {
     }
 
     @Test
-    void shouldCutTheStreamWhenThePeerFallsSilentWithinAFrame() throws IOException {
-        start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
+    void shouldCutTheStreamWhenThePeerFallsSilentWithinAFrame() {
         byte[] frame = heartbeats(1);
-        peer.awaitAnswer(Lane.MESSAGE).send(Arrays.copyOf(frame, frame.length - 1));
+        Queue<byte[]> beginnings =
+                new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
+        // With the head, so that no stream is silent before.
+        peer.on(PULL_MESSAGE, (head, in, out) -> {
+            ScriptedAnswer answer = new ScriptedAnswer(in, out);
+            byte[] beginning = beginnings.poll();
+            if (beginning == null) {
+                answer.accept();
+            } else {
+                answer.acceptWith(beginning);
+            }
+            answer.awaitEnd();
+        });
 
-        peer.awaitAnswer(Lane.MESSAGE).send(heartbeats(2));
+        start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
 
         await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(2)))));
     }
@@ -112,7 +124,7 @@ class PullStreamEndTest {
         awaitHeld();
         answer.send(heartbeats(3));
 
-        await().during(TIMEOUT.multipliedBy(3)).until(() -> !answer.isClosed());
+        await().during(TIMEOUT.multipliedBy(3).dividedBy(2)).until(() -> !answer.isClosed());
         raft.room().release();
 
         await().until(() -> raft.processed()
@@ -321,7 +333,7 @@ class PullStreamEndTest {
         answer.send(heartbeats(1));
         awaitHeld();
 
-        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofSeconds(20));
+        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
 
         await().until(answer::isClosed);
     }
@@ -337,7 +349,7 @@ class PullStreamEndTest {
 
         redial(REDIALS);
 
-        await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
             assertThat(peer.open()).as("connections").isEqualTo(2);
             assertThat(threads()).as("threads").isLessThanOrEqualTo(threads);
             assertThat(openFiles()).as("files").isLessThanOrEqualTo(files);

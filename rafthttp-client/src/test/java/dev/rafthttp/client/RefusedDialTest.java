@@ -26,6 +26,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A dial that the peer refuses, or never answers, and the dials after it. */
 class RefusedDialTest extends DialFixture {
+    /** Each dial that is given up leaves more time for the next, and the first may fail in another way. */
+    private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
+
     RefusedDialTest() throws IOException {
         super(StreamDialer.class);
     }
@@ -77,7 +80,8 @@ class RefusedDialTest extends DialFixture {
                 .hasSize(2)
                 .allSatisfy(line -> assertThat(line)
                         .endsWith(" answered " + status.substring(0, 3) + " \"" + body + "\"; dialling again"));
-        assertThat(reports.unreachable()).contains(REMOTE);
+        // Reports have threads of their own.
+        await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
     }
 
@@ -174,6 +178,7 @@ class RefusedDialTest extends DialFixture {
         manager.send(heartbeat(1));
         await().until(() -> lane(manager, Lane.PIPELINE).dropped().size() == 1);
 
+        await().until(() -> !reports.removals().isEmpty());
         assertThat(reports.removals())
                 .singleElement()
                 .satisfies(cause -> assertThat(cause).hasMessageContaining("peer b2 at " + peer.url()));
@@ -254,8 +259,7 @@ class RefusedDialTest extends DialFixture {
 
         await().untilAsserted(() -> assertThat(hungUp).hasValueGreaterThanOrEqualTo(4));
         assertThat(log.texts())
-                .anySatisfy(line ->
-                        assertThat(line).contains("peer b2 at " + peer.url() + " did not accept within 300 ms; "));
+                .anySatisfy(line -> assertThat(line).containsPattern("peer b2 at " + peer.url() + GIVEN_UP));
     }
 
     /** Of the message lane. */
@@ -294,7 +298,7 @@ class RefusedDialTest extends DialFixture {
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
                         .startsWith("no message stream to peer b2: ")
-                        .endsWith(" did not accept within 300 ms; dialling again"));
+                        .containsPattern(GIVEN_UP + "dialling again$"));
     }
 
     /** Jetty's client waits for the end of an answer that comes instead of the 100, and a stream's has none. */

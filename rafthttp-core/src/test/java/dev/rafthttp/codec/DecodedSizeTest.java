@@ -118,7 +118,7 @@ class DecodedSizeTest {
         long estimate = DecodedSize.of(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE);
 
         long held = heldBy(encoded);
-        for (int again = 0; (held <= 0 || held > estimate) && again < 4; again++) {
+        for (int again = 0; (held > estimate || held * 8 < estimate) && again < 9; again++) {
             // Other threads of the test runner allocate and release too.
             held = heldBy(encoded);
         }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.error.CorruptFrameException;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -105,12 +105,7 @@ class DecoderMemoryTest {
     void shouldNotKeepMoreThanArrivedWhenLargeBodiesHaveBeenDelivered() throws Exception {
         // 64 MiB of heap for 100 streams, each in the middle of a body of 500 MiB, and one that carries 6 MiB over and
         // over.
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx64m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallHeap.class.getName())
+        Process process = new ProcessBuilder(ForkedMain.java(List.of("-Xmx64m"), SmallHeap.class.getName(), List.of()))
                 .redirectErrorStream(true)
                 .start();
         String output = read(process);

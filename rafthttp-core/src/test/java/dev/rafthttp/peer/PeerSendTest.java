@@ -190,15 +190,16 @@ class PeerSendTest {
 
     @Test
     void shouldDropAndCountByReasonWhenTheQueueHoldsItsLimitOfBytes() {
-        bench.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
+        PeerBench small = new PeerBench(builder -> builder.queue(4096, 8 << 20), false);
+        small.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
         Message mebibyte = app(0, 1 << 20);
-        bench.send(mebibyte);
-        for (int i = 0; i < 80; i++) {
-            bench.peer.send(mebibyte);
+        small.send(mebibyte);
+        for (int i = 0; i < 20; i++) {
+            small.peer.send(mebibyte);
         }
 
-        assertThat(bench.status(Lane.MSGAPP).queuedBytes()).isBetween(63L << 20, 64L << 20);
-        assertThat(bench.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.QUEUE_FULL, 17L));
+        assertThat(small.status(Lane.MSGAPP).queuedBytes()).isBetween(7L << 20, 8L << 20);
+        assertThat(small.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.QUEUE_FULL, 13L));
     }
 
     @Test

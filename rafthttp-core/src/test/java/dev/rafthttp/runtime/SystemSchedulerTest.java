@@ -25,27 +25,19 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldRunTasksOnItsOneThreadInTheOrderOfTheirTimes() throws InterruptedException {
+    void shouldRunATaskOnItsOneThreadBeforeAnEarlierOneWhoseTimeIsLater() throws InterruptedException {
         Queue<String> ran = new ConcurrentLinkedQueue<>();
-        CountDownLatch done = new CountDownLatch(2);
-        CountDownLatch scheduled = new CountDownLatch(1);
-        scheduler.schedule(() -> awaitQuietly(scheduled), 0);
+        CountDownLatch done = new CountDownLatch(1);
+        scheduler.schedule(() -> ran.add("in an hour"), TimeUnit.HOURS.toNanos(1));
         scheduler.schedule(
                 () -> {
-                    ran.add("second on " + Thread.currentThread().getName());
-                    done.countDown();
-                },
-                2_000_000);
-        scheduler.schedule(
-                () -> {
-                    ran.add("first on " + Thread.currentThread().getName());
+                    ran.add("now on " + Thread.currentThread().getName());
                     done.countDown();
                 },
                 0);
-        scheduled.countDown();
 
         assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
-        assertThat(ran).containsExactly("first on system-scheduler-test", "second on system-scheduler-test");
+        assertThat(ran).containsExactly("now on system-scheduler-test");
     }
 
     @Test

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * left a library there that the module no longer has.
  */
 class CheckoutTest {
-    private static final Duration LIMIT = Duration.ofSeconds(120);
+    private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
     private static final String JVM = "-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 

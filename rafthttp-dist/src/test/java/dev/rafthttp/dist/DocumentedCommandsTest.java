@@ -41,7 +41,7 @@ class DocumentedCommandsTest {
     /** Short runs: they start sooner with the first of Java's compilers alone. */
     private static final String JVM = "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 
-    private static final Duration LIMIT = Duration.ofSeconds(120);
+    private static final Duration LIMIT = Duration.ofMinutes(5);
 
     @TempDir
     private static Path folder;

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /** Runs the blocks of one page in order, as a reader pastes them, in a folder and on a loopback interface of the page's own. */
 final class PageRun implements AutoCloseable {
-    private static final Duration LIMIT = Duration.ofSeconds(120);
+    private static final Duration LIMIT = Duration.ofMinutes(5);
 
     /** What readers paste into. The last one differs most from the others. */
     private static final List<List<String>> SHELLS = List.of(List.of("bash"), List.of("dash"), List.of("zsh", "-f"));

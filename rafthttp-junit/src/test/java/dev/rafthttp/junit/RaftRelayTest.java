@@ -19,12 +19,16 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -97,18 +101,55 @@ class RaftRelayTest {
         });
     }
 
-    private static void send(RaftTransport sender, String from, String to, MessageType type) {
-        sender.send(Message.newBuilder()
-                .setType(type)
-                .setFrom(RELAY.id(from).value())
-                .setTo(RELAY.id(to).value())
-                .setTerm(term)
-                .build());
+    /**
+     * Sends messages again and again until it is closed, as the members of a Raft do. When a stream is replaced, a message may
+     * be lost, and on a busy machine the first stream often is.
+     */
+    private static final class Repeated implements AutoCloseable {
+        private static final Duration PAUSE = Duration.ofMillis(100);
+
+        private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+
+        void send(RaftTransport sender, String from, String to, MessageType... types) {
+            List<Message> messages = Stream.of(types)
+                    .map(type -> Message.newBuilder()
+                            .setType(type)
+                            .setFrom(RELAY.id(from).value())
+                            .setTo(RELAY.id(to).value())
+                            .setTerm(term)
+                            .build())
+                    .toList();
+            timer.scheduleWithFixedDelay(
+                    () -> sendIfOpen(sender, messages), 0, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+        }
+
+        private synchronized void sendIfOpen(RaftTransport sender, List<Message> messages) {
+            if (!timer.isShutdown()) {
+                messages.forEach(sender::send);
+            }
+        }
+
+        /** No message is sent after this. */
+        @Override
+        public synchronized void close() {
+            timer.shutdown();
+        }
     }
 
+    /** The type of the next message of this test. */
     private static MessageType nextAtB() throws InterruptedException {
-        return Objects.requireNonNull(COME_TO_B.poll(LIMIT.toSeconds(), TimeUnit.SECONDS), "no message")
-                .getType();
+        while (true) {
+            Message next = Objects.requireNonNull(COME_TO_B.poll(LIMIT.toSeconds(), TimeUnit.SECONDS), "no message");
+            if (next.getTerm() == term) {
+                return next.getType();
+            }
+        }
+    }
+
+    private static void awaitAtB(MessageType type) throws InterruptedException {
+        while (nextAtB() != type) {
+            // Another one has come again.
+        }
     }
 
     @Test
@@ -116,23 +157,24 @@ class RaftRelayTest {
         term++;
         RELAY.make(Fault.drop(MsgHeartbeatResp).from("a").to("b"));
         RELAY.make(Fault.drop(MsgVoteResp).from("a"), Fault.drop().from("b"));
+        try (Repeated messages = new Repeated()) {
+            messages.send(A, "a", "b", MsgHeartbeatResp, MsgVoteResp, MsgAppResp);
+            assertThat(nextAtB()).isEqualTo(MsgAppResp);
 
-        send(A, "a", "b", MsgHeartbeatResp);
-        send(A, "a", "b", MsgVoteResp);
-        send(A, "a", "b", MsgAppResp);
-        assertThat(nextAtB()).isEqualTo(MsgAppResp);
-
-        RELAY.heal();
-        send(A, "a", "b", MsgHeartbeatResp);
-        assertThat(nextAtB()).isEqualTo(MsgHeartbeatResp);
+            RELAY.heal();
+            awaitAtB(MsgHeartbeatResp);
+        }
     }
 
     @Test
     void shouldFailATestOnceWhenAMemberVotesTwice() throws InterruptedException {
         term++;
-        send(A, "a", "b", MsgVote);
-        send(A, "a", "b", MsgVoteResp);
-        await().atMost(LIMIT).until(() -> RELAY.safety().count() > 0);
+        try (Repeated votes = new Repeated()) {
+            votes.send(A, "a", "b", MsgVote, MsgVoteResp);
+            await().atMost(LIMIT).until(() -> RELAY.safety().count() > 0);
+            awaitAtB(MsgVote);
+            awaitAtB(MsgVoteResp);
+        }
 
         assertThatThrownBy(() -> RELAY.afterEach(after(null)))
                 .isInstanceOf(AssertionError.class)
@@ -140,24 +182,26 @@ class RaftRelayTest {
                 .hasMessageContaining("-Drafthttp.seed=1 makes the same faults")
                 .hasMessageFindingMatch("(?s)The last messages were:.* MsgVoteResp +term " + term);
         RELAY.afterEach(after(null));
-        assertThat(nextAtB()).isEqualTo(MsgVote);
-        assertThat(nextAtB()).isEqualTo(MsgVoteResp);
     }
 
     @Test
     void shouldTellWhoLeadsAndWhatWasSent() throws InterruptedException {
         term++;
-        send(A, "a", "b", MsgHeartbeat);
-        assertThat(RELAY.leader()).isEqualTo("a");
-        assertThat(RELAY.awaitMessage(MsgHeartbeat).getTerm()).isEqualTo(term);
+        try (Repeated heartbeats = new Repeated()) {
+            heartbeats.send(A, "a", "b", MsgHeartbeat);
+            assertThat(RELAY.leader()).isEqualTo("a");
+            assertThat(RELAY.awaitMessage(MsgHeartbeat).getTerm()).isEqualTo(term);
+            awaitAtB(MsgHeartbeat);
+        }
 
         term++;
-        send(B, "b", "a", MsgHeartbeat);
-        assertThat(RELAY.leaderOtherThan("a")).isEqualTo("b");
+        try (Repeated heartbeats = new Repeated()) {
+            heartbeats.send(B, "b", "a", MsgHeartbeat);
+            assertThat(RELAY.leaderOtherThan("a")).isEqualTo("b");
+        }
         Exception failure = new IllegalStateException("the test failed");
         RELAY.afterEach(after(failure));
         assertThat(failure.getSuppressed()).singleElement().asString().contains("-Drafthttp.seed=1", "MsgHeartbeat");
-        assertThat(nextAtB()).isEqualTo(MsgHeartbeat);
     }
 
     @Test

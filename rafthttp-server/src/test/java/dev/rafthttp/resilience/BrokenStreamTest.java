@@ -59,9 +59,8 @@ class BrokenStreamTest {
                 TcpLink link = new TcpLink(isPush ? receiver.url() : sender.url())) {
             receiver.addPeer(sender, isPush ? sender.url() : link.url());
             sender.addPeer(receiver, isPush ? link.url() : receiver.url());
-            await().atMost(10, TimeUnit.SECONDS)
-                    .until(() -> sender.isAttached(receiver.id(), Lane.MSGAPP)
-                            && sender.isAttached(receiver.id(), Lane.MESSAGE));
+            await().until(() ->
+                    sender.isAttached(receiver.id(), Lane.MSGAPP) && sender.isAttached(receiver.id(), Lane.MESSAGE));
 
             AtomicBoolean stop = new AtomicBoolean();
             AtomicLong sent = new AtomicLong();

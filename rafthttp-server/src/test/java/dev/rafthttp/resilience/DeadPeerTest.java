@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -17,7 +18,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -58,11 +58,7 @@ class DeadPeerTest {
 
     @Test
     void shouldReportUnreachableAndRecoverWhenAProcessIsPaused() throws IOException, InterruptedException {
-        Process peer = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        PausedProcess.class.getName())
+        Process peer = new ProcessBuilder(ForkedMain.java(List.of(), PausedProcess.class.getName(), List.of()))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try (BufferedReader out =
@@ -91,19 +87,19 @@ class DeadPeerTest {
     }
 
     private static void awaitAttached(TestMember sender) {
-        await().atMost(20, TimeUnit.SECONDS)
+        await().atMost(1, TimeUnit.MINUTES)
                 .until(() -> sender.isAttached(PEER, Lane.MSGAPP) && sender.isAttached(PEER, Lane.MESSAGE));
     }
 
     /** Notices without help from a full queue; then sends far more than the queue holds. */
     private static void expectUnreachable(TestMember sender, long start, String what) {
         await().pollInterval(10, TimeUnit.MILLISECONDS)
-                .atMost(20, TimeUnit.SECONDS)
+                .atMost(1, TimeUnit.MINUTES)
                 .until(() -> !sender.unreachableAtNanos.isEmpty());
         System.out.printf(
                 "%s: unreachable after %d ms%n",
                 what, TimeUnit.NANOSECONDS.toMillis(sender.unreachableAtNanos.element() - start));
-        await().atMost(20, TimeUnit.SECONDS)
+        await().atMost(1, TimeUnit.MINUTES)
                 .until(() -> !sender.isAttached(PEER, Lane.MSGAPP) && !sender.isAttached(PEER, Lane.MESSAGE));
         assertThat(sender.transport().activeSince(PEER)).isEmpty();
         long heapBefore = usedHeap();

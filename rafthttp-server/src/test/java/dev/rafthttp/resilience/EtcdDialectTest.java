@@ -95,9 +95,11 @@ class EtcdDialectTest {
         // Two takes one for a peer of the push dialect, and so never asks for its messages.
         introduce(Dialect.ETCD, Dialect.PUSH);
 
-        one.transport().send(heartbeat(1, 2, 7));
-
-        await().until(() -> atTwo.get(Lane.PIPELINE).size() == 1);
+        // Again and again: a post is dropped when it cannot connect in time.
+        await().until(() -> {
+            one.transport().send(heartbeat(1, 2, 7));
+            return !atTwo.get(Lane.PIPELINE).isEmpty();
+        });
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotReceiver;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.fixture.GeneratedDatabase;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.ClusterId;
@@ -14,7 +15,8 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -25,14 +27,9 @@ class LargeSnapshotTest {
 
     @Test
     void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat() throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        // Beside the heap the limit holds for what Jetty's pools have outside of it.
-                        "-XX:MaxDirectMemorySize=32m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallHeap.class.getName())
+        // Beside the heap the limit holds for what Jetty's pools have outside of it.
+        List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
+        Process process = new ProcessBuilder(ForkedMain.java(limits, SmallHeap.class.getName(), List.of()))
                 .redirectErrorStream(true)
                 .start();
         String output = read(process);
@@ -70,7 +67,7 @@ class LargeSnapshotTest {
                 GeneratedDatabase database = new GeneratedDatabase(1, DATABASE_BYTES);
                 from.sendSnapshot(snapshot(), database, DATABASE_BYTES)
                         .toCompletableFuture()
-                        .get(1, TimeUnit.MINUTES);
+                        .get(10, TimeUnit.MINUTES);
                 System.out.printf(
                         "sent %d bytes of checksum %x, received %d of %x%n",
                         database.position(), database.checksum(), received[0], received[1]);
@@ -84,6 +81,7 @@ class LargeSnapshotTest {
         private static JettyRaftTransport member(long id, SnapshotReceiver receiver) {
             JettyRaftTransport transport = JettyRaftTransport.builder(
                             TransportConfig.builder(new MemberId(id), new ClusterId(0xcafe))
+                                    .dialTimeout(Duration.ofSeconds(30))
                                     .build(),
                             new RecordingCallback())
                     .listen("127.0.0.1", 0)

@@ -157,6 +157,7 @@ class PeerTlsTest {
         JettyRaftTransport transport = JettyRaftTransport.builder(
                         TransportConfig.builder(new MemberId(id), new ClusterId(0xcafe))
                                 .tls(tls)
+                                .dialTimeout(LIMIT)
                                 .build(),
                         new RecordingCallback())
                 .listen("127.0.0.1", 0)

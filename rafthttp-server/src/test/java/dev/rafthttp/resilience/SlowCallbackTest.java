@@ -15,9 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Raft has no room for a MsgApp for twice the stream timeout, while the other lane continues. */
+/** Raft has no room for a MsgApp for longer than the stream timeout, while the other lane continues. */
 class SlowCallbackTest {
-    private static final Duration BLOCKED = Duration.ofSeconds(3);
+    /** Long enough for the heartbeats of a machine that is busy with other tests. */
+    private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Duration BLOCKED = Duration.ofSeconds(4);
     private static final int DATA_BYTES = 16 << 10;
     private static final int MSG_APPS = 6_000;
 
@@ -26,8 +29,9 @@ class SlowCallbackTest {
 
     @Test
     void shouldHoldTheSenderBackAndDropNothingOnTheWayInWhenRaftTakesNothing() {
-        try (TestMember receiver = new TestMember(2, this::receive);
-                TestMember sender = new TestMember(1, (lane, message) -> {})) {
+        try (TestMember receiver = new TestMember(2, this::receive, config -> config.streamTimeout(STREAM_TIMEOUT));
+                TestMember sender =
+                        new TestMember(1, (lane, message) -> {}, config -> config.streamTimeout(STREAM_TIMEOUT))) {
             receiver.room.holdWhen(message -> message.getType() == MessageType.MsgApp);
             receiver.addPeer(sender, sender.url());
             sender.addPeer(receiver, receiver.url());
@@ -42,7 +46,7 @@ class SlowCallbackTest {
             AtomicLong sentHeartbeats = new AtomicLong();
             await().pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(50))
-                    .atMost(Duration.ofSeconds(20))
+                    .atMost(Duration.ofMinutes(1))
                     .until(() -> {
                         LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
                         assertThat(lane.queuedMessages()).isLessThanOrEqualTo(4_096);

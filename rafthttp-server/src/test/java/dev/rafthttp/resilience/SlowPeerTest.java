@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,13 +38,22 @@ class SlowPeerTest {
                         && a.statusOf(b.id()).link().isPresent());
 
         link.delay(Duration.ofMillis(150));
-        await().atMost(PATIENCE).until(() -> !a.slow.isEmpty());
-        LinkStatus slow = a.slow.remove();
-        assertThat(slow.slow()).isTrue();
-        assertThat(slow.delayNanos()).isGreaterThan(Duration.ofMillis(300).toNanos());
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            // The first report may be older than the delay: a busy machine is slow by itself.
+            assertThat(lastReport())
+                    .hasValueSatisfying(report -> assertThat(report.slow()).isTrue());
+            assertThat(a.statusOf(b.id()).link())
+                    .hasValueSatisfying(status -> assertThat(status.delayNanos())
+                            .isGreaterThan(Duration.ofMillis(300).toNanos()));
+        });
 
         link.delay(Duration.ZERO);
-        await().atMost(PATIENCE).until(() -> !a.slow.isEmpty());
-        assertThat(a.slow.remove().slow()).isFalse();
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(lastReport())
+                        .hasValueSatisfying(report -> assertThat(report.slow()).isFalse()));
+    }
+
+    private Optional<LinkStatus> lastReport() {
+        return a.slow.stream().reduce((earlier, later) -> later);
     }
 }

@@ -25,7 +25,9 @@ class SwappedAddressesTest {
     private static final int MESSAGES = 20;
 
     private final Queue<Message> atOthers = new ConcurrentLinkedQueue<>();
-    private final TestMember one = new TestMember(1, (lane, message) -> {});
+    // A post that cannot connect in time is not refused.
+    private final TestMember one =
+            new TestMember(1, (lane, message) -> {}, config -> config.dialTimeout(Duration.ofSeconds(20)));
     private final TestMember two = new TestMember(2, (lane, message) -> atOthers.add(message));
     private final TestMember three = new TestMember(3, (lane, message) -> atOthers.add(message));
 
@@ -59,7 +61,7 @@ class SwappedAddressesTest {
                                 new ByteArrayInputStream(new byte[1000]),
                                 1000)
                         .toCompletableFuture())
-                .failsWithin(Duration.ofSeconds(20))
+                .failsWithin(Duration.ofMinutes(1))
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(ClusterMismatchException.class);
         assertThat(atOthers).isEmpty();

@@ -29,7 +29,11 @@ class TwoProcessesTest {
     private final TestMember other = second("http://10.0.0.2:2380");
 
     private static TestMember second(String url) {
-        return new TestMember(2, (lane, message) -> {}, builder -> builder.peerUrls(List.of(URI.create(url))));
+        return new TestMember(
+                2,
+                (lane, message) -> {},
+                // A post that cannot connect in time has no answer.
+                builder -> builder.peerUrls(List.of(URI.create(url))).dialTimeout(Duration.ofSeconds(20)));
     }
 
     @AfterEach
@@ -55,7 +59,7 @@ class TwoProcessesTest {
         one.addPeer(first, first.url());
         other.addPeer(first, first.url());
 
-        await().atMost(Duration.ofSeconds(20))
+        await().atMost(Duration.ofMinutes(1))
                 .during(Duration.ofSeconds(2))
                 .until(() -> hasAll(one) && hasNone(other) || hasAll(other) && hasNone(one));
 
@@ -65,7 +69,7 @@ class TwoProcessesTest {
         assertThat(posted(winner)).isEqualTo("delivered");
         assertThat(posted(loser)).isEqualTo("REFUSED");
         winner.close();
-        await().atMost(Duration.ofSeconds(20)).until(() -> hasAll(loser));
+        await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(loser));
     }
 
     /** The fate of a MsgSnap, which always uses the pipeline. */
@@ -92,7 +96,7 @@ class TwoProcessesTest {
         one.transport().addPeer(first.id(), List.of(first.url()), dialect);
         other.transport().addPeer(first.id(), List.of(first.url()), dialect);
 
-        await().atMost(Duration.ofSeconds(20)).until(() -> !named().isEmpty());
+        await().atMost(Duration.ofMinutes(1)).until(() -> !named().isEmpty());
         assertNamed();
         // Each of them would have replaced the other's streams a hundred times by then.
         await().during(Duration.ofSeconds(3))

@@ -109,9 +109,9 @@ class ClosingTest {
         released.countDown();
     }
 
-    private static TransportConfig config() {
+    private static TransportConfig config(Duration closeTimeout) {
         return TransportConfig.builder(LOCAL, new ClusterId(0xcafe))
-                .closeTimeout(Duration.ofSeconds(1))
+                .closeTimeout(closeTimeout)
                 .probeInterval(Duration.ofMinutes(10))
                 .build();
     }
@@ -133,7 +133,7 @@ class ClosingTest {
 
     @Test
     void shouldCloseWithinItsTimeAndReportEverySnapshotOnceWhenEveryThreadIsHeld() throws Exception {
-        JettyRaftTransport transport = JettyRaftTransport.builder(config(), new StubbornRaft())
+        JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
                 .listen("127.0.0.1", 0)
                 .build();
         transport.addPeer(PEER, List.of(FreeUrls.next()));
@@ -231,7 +231,7 @@ class ClosingTest {
     @Test
     void shouldWriteTheAnswersOfPostsBeforeItClosesTheirConnections() throws Exception {
         FullRaft raft = new FullRaft();
-        JettyRaftTransport transport = JettyRaftTransport.builder(config(), raft)
+        JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(30)), raft)
                 .listen("127.0.0.1", 0)
                 .build();
         transport.start();
@@ -267,7 +267,7 @@ class ClosingTest {
     /** In a server of the user's, which outlives the transport. */
     @Test
     void shouldAnswer503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
-        JettyRaftTransport transport = JettyRaftTransport.builder(config(), new StubbornRaft())
+        JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
                 .snapshotReceiver(SnapshotReceiver.NONE)
                 .build();
         Server server = new Server();

@@ -32,7 +32,7 @@ class InboundLeakTest {
                 openAndEnd(member, i);
             }
 
-            await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
                 assertThat(member.connections()).isZero();
                 assertThat(member.threads().getBusyThreads()).isLessThanOrEqualTo(threads);
                 assertThat(openFiles()).isLessThanOrEqualTo(files);

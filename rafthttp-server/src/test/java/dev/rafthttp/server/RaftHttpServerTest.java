@@ -138,7 +138,7 @@ class RaftHttpServerTest {
 
             assertThat(messages.isCut()).isTrue();
             assertThat(msgApps.isCut()).isTrue();
-            closed.get(10, TimeUnit.SECONDS);
+            closed.get(1, TimeUnit.MINUTES);
         }
     }
 

@@ -23,6 +23,7 @@ import dev.rafthttp.runtime.SystemScheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,8 +127,9 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
             StreamCoupler coupler,
             UnaryOperator<TransportConfig.Builder> configured) {
         this.dialect = dialect;
+        // No stream may end because a test got no processor for a second.
         TransportConfig config = configured
-                .apply(TransportConfig.builder(id, new ClusterId(0xcafe)))
+                .apply(TransportConfig.builder(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
                 .build();
         environment =
                 new PeerEnvironment(config, this, scheduler, threads, new Random(1), new Metrics(), coupler, received);

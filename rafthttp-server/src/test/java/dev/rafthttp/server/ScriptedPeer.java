@@ -181,8 +181,13 @@ final class ScriptedPeer implements AutoCloseable {
 
     /** Reads until the connection ends, and throws away what comes. */
     void readToEndOfConnection() throws IOException {
-        while (in.read() >= 0) {
-            // A careless peer does this.
+        try {
+            while (in.read() >= 0) {
+                // A careless peer does this.
+            }
+        } catch (SocketException reset) {
+            // An end too: something was sent after the other side had closed.
+            return;
         }
     }
 

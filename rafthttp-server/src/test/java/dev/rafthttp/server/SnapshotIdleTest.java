@@ -24,9 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which connections may be silent, in a server that closes idle connections after 200 ms. */
+/** Which connections may be silent, in a server that closes idle connections after 500 ms. */
 class SnapshotIdleTest {
-    private static final int IDLE_MILLIS = 200;
+    private static final int IDLE_MILLIS = 500;
     private static final byte[] BODY = body(MESSAGE, new byte[100_000]);
 
     private final ReceivingMember member = new ReceivingMember();
@@ -61,7 +61,7 @@ class SnapshotIdleTest {
         CountDownLatch never = new CountDownLatch(1);
         member.snapshots = (snapshot, database) -> {
             database.readAllBytes();
-            assertThat(never.await(4 * IDLE_MILLIS, TimeUnit.MILLISECONDS)).isFalse();
+            assertThat(never.await(2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)).isFalse();
             return RaftCallback.TAKEN;
         };
         try (ScriptedPeer peer = new ScriptedPeer(url)) {

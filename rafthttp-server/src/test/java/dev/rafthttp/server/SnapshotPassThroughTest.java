@@ -16,6 +16,7 @@ import dev.rafthttp.store.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -34,6 +35,7 @@ class SnapshotPassThroughTest {
     private final ReceivingMember target = new ReceivingMember();
     private final JettyRaftTransport standIn = JettyRaftTransport.builder(
                     TransportConfig.builder(ReceivingMember.PEER, new ClusterId(0xcafe))
+                            .dialTimeout(Duration.ofSeconds(30))
                             .build(),
                     new RecordingCallback())
             .build();

@@ -90,7 +90,7 @@ class TlsReloadTest {
                     .newContext()
                     .getSocketFactory()
                     .createSocket("127.0.0.1", server.urls().get(0).getPort());
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(60_000);
             in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
         }
 

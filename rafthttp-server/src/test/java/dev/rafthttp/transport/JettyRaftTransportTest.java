@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.fixture.FreeUrls;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
@@ -73,10 +74,7 @@ class JettyRaftTransportTest {
 
     @Test
     void shouldReleaseItsAddressWhenAnErrorEndsTheStart() throws Exception {
-        int port;
-        try (ServerSocket free = listening()) {
-            port = free.getLocalPort();
-        }
+        int port = FreeUrls.next().getPort();
         Error failure = new OutOfMemoryError("of this test");
         JettyRaftTransport transport = builder().listen("127.0.0.1", port).build();
         Logger log = (Logger) LoggerFactory.getLogger(RaftHttpServer.class);
@@ -107,10 +105,7 @@ class JettyRaftTransportTest {
 
     @Test
     void shouldListenNowhereWhenStartedAfterItWasClosed() throws Exception {
-        int port;
-        try (ServerSocket free = listening()) {
-            port = free.getLocalPort();
-        }
+        int port = FreeUrls.next().getPort();
         JettyRaftTransport transport = builder().listen("127.0.0.1", port).build();
         transport.close();
 

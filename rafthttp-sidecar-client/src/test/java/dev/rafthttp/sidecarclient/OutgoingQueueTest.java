@@ -66,7 +66,7 @@ class OutgoingQueueTest {
 
         assertThat(queue.close()).isZero();
 
-        assertThat(waiting).succeedsWithin(10, TimeUnit.SECONDS).isEqualTo(List.of());
+        assertThat(waiting).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(List.of());
         assertThat(queue.offer(message(1, 0))).isEqualTo(Fate.CLOSED);
         OutgoingQueue other = new OutgoingQueue();
         other.offer(message(1, 0));

@@ -107,7 +107,11 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
-        assertThat(sidecar.authorizations).hasSizeGreaterThanOrEqualTo(6).containsOnly("Bearer secret");
+        // The head of a post may still be on its way.
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(sidecar.authorizations)
+                        .hasSizeGreaterThanOrEqualTo(6)
+                        .containsOnly("Bearer secret"));
     }
 
     @Test
@@ -162,7 +166,9 @@ class SidecarClientTest {
 
         await().atMost(LIMIT).until(() -> raft.messages.size() == 2);
         assertThat(raft.messages).containsExactlyElementsOf(messages);
-        assertThat(sidecar.posts).as("the others stay").hasValue(1);
+        await().atMost(LIMIT)
+                .untilAsserted(
+                        () -> assertThat(sidecar.posts).as("the others stay").hasValue(1));
         assertThat(sidecar.events).hasSize(1);
     }
 
@@ -365,14 +371,15 @@ class SidecarClientTest {
         try (LogLines log = LogLines.of(LongRequest.class)) {
             client.start();
             await().atMost(LIMIT).until(() -> sidecar.statusAsked.get() > 9);
-            assertThat(log.texts())
-                    .hasSize(3)
-                    .allSatisfy(
-                            line -> assertThat(line).contains("not connected").contains("it answered 503"));
+            await().atMost(LIMIT)
+                    .untilAsserted(() -> assertThat(log.texts())
+                            .hasSize(3)
+                            .allSatisfy(line ->
+                                    assertThat(line).contains("not connected").contains("it answered 503")));
 
             sidecar.status = 200;
-            await().atMost(LIMIT).until(client::isConnected);
-            assertThat(log.texts()).hasSize(6);
+            await().atMost(LIMIT)
+                    .until(() -> client.isConnected() && log.texts().size() == 6);
             assertThat(log.texts().subList(3, 6))
                     .allSatisfy(line -> assertThat(line).endsWith(": connected"));
         }

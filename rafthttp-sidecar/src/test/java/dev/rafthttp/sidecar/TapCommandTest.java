@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code rafthttp tap} of a running {@code rafthttp sidecar}, which listens at a Unix socket and wants a token. */
 class TapCommandTest {
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final String MESSAGE = "{\"type\":\"MsgHeartbeat\",\"from\":\"10\",\"to\":\"11\",\"term\":\"7\"}";
 
     private final List<CountDownLatch> stops = new ArrayList<>();

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class DemoTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long SEED = 42;
 
     private final MemoryNetwork network = new MemoryNetwork();
@@ -104,7 +104,7 @@ class DemoTest {
     }
 
     private Demo demo(boolean keep) {
-        return new Demo(options(keep), network, out, stop, Duration.ofSeconds(30));
+        return new Demo(options(keep), network, out, stop, PATIENCE);
     }
 
     private static DemoOptions options(boolean keep) {

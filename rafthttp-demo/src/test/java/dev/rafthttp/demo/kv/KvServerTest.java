@@ -19,6 +19,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +38,12 @@ class KvServerTest {
     @BeforeEach
     void start() {
         cluster.start();
-        await().until(() -> cluster.leader().isPresent());
+        leadingNode();
+    }
+
+    /** On a busy machine a leader may lose its office, and there is none for a moment. */
+    private KvNode leadingNode() {
+        return await().until(cluster::leader, Optional::isPresent).orElseThrow();
     }
 
     @AfterEach
@@ -47,7 +53,7 @@ class KvServerTest {
 
     @Test
     void shouldServeAValueAtEveryMemberWhenItWasPutAtTheLeader() throws Exception {
-        assertThat(put(leader(), "a/b c", "value").statusCode()).isEqualTo(204);
+        awaitPut("a/b c", "value");
 
         for (URI member : cluster.kvUrls().values()) {
             await().untilAsserted(() -> {
@@ -60,11 +66,11 @@ class KvServerTest {
 
     @Test
     void shouldRedirectToTheLeaderWhenAFollowerIsWrittenTo() throws Exception {
-        await().untilAsserted(() ->
-                assertThat(put(follower(), "key", "value").statusCode()).isEqualTo(307));
-
-        HttpResponse<String> answer = put(follower(), "key", "value");
-        assertThat(answer.headers().firstValue("Location")).contains(leader() + "/kv/key");
+        await().untilAsserted(() -> {
+            HttpResponse<String> answer = put(follower(), "key", "value");
+            assertThat(answer.statusCode()).isEqualTo(307);
+            assertThat(answer.headers().firstValue("Location")).contains(leader() + "/kv/key");
+        });
     }
 
     @Test
@@ -77,15 +83,15 @@ class KvServerTest {
 
     @Test
     void shouldTellItsStateAndAllKeysAtEveryMemberWhenAskedWithoutOne() throws Exception {
-        put(leader(), "a/b c", "value");
-        String leader = cluster.leader().orElseThrow().id().toString();
+        awaitPut("a/b c", "value");
 
         for (URI member : cluster.kvUrls().values()) {
             await().untilAsserted(() -> {
                 JsonObject status = json(member, "/status");
                 assertThat(status.keySet())
                         .containsExactly("member", "name", "leader", "term", "appliedIndex", "keys", "digest");
-                assertThat(status.get("leader").getAsString()).isEqualTo(leader);
+                assertThat(status.get("leader").getAsString())
+                        .isEqualTo(leadingNode().id().toString());
                 assertThat(status.get("keys").getAsInt()).isEqualTo(1);
                 assertThat(status.get("digest").getAsString())
                         .isEqualTo(json(leader(), "/status").get("digest").getAsString());
@@ -127,7 +133,7 @@ class KvServerTest {
 
     @Test
     void shouldTellItsStateAndItsKeysWhenRaftIsBusy() throws Exception {
-        KvNode leader = cluster.leader().orElseThrow();
+        KvNode leader = leadingNode();
         URI url = leader();
         CountDownLatch isBusy = new CountDownLatch(1);
         CountDownLatch mayGoOn = new CountDownLatch(1);
@@ -168,8 +174,7 @@ class KvServerTest {
         assertThat(put(leader(), "key", "x".repeat(KvServer.MAX_VALUE_BYTES + 1))
                         .statusCode())
                 .isEqualTo(413);
-        assertThat(put(leader(), "key", "x".repeat(KvServer.MAX_VALUE_BYTES)).statusCode())
-                .isEqualTo(204);
+        awaitPut("key", "x".repeat(KvServer.MAX_VALUE_BYTES));
     }
 
     @ParameterizedTest
@@ -217,9 +222,9 @@ class KvServerTest {
 
     @Test
     void shouldServeAgainAtTheSameAddressWhenAMemberComesBack() throws Exception {
+        awaitPut("key", "value");
         URI address = leader();
-        put(address, "key", "value");
-        MemberId killed = cluster.leader().orElseThrow().id();
+        MemberId killed = leadingNode().id();
 
         cluster.kill(killed);
         cluster.bringBack(killed);
@@ -236,12 +241,17 @@ class KvServerTest {
     }
 
     private URI url(boolean leading) {
-        MemberId leader = cluster.leader().orElseThrow().id();
+        MemberId leader = leadingNode().id();
         return cluster.kvUrls().entrySet().stream()
                 .filter(member -> member.getKey().equals(leader) == leading)
                 .findFirst()
                 .orElseThrow()
                 .getValue();
+    }
+
+    private void awaitPut(String key, String value) {
+        await().untilAsserted(
+                        () -> assertThat(put(leader(), key, value).statusCode()).isEqualTo(204));
     }
 
     private HttpResponse<String> put(URI member, String key, String value) throws IOException, InterruptedException {

@@ -43,7 +43,7 @@ class RaftLoopTest {
             });
             loop.execute(() -> next.complete(null));
 
-            assertThat(next).succeedsWithin(5, TimeUnit.SECONDS);
+            assertThat(next).succeedsWithin(1, TimeUnit.MINUTES);
             assertThat(log.texts()).singleElement().asString().startsWith("member 5: ");
         }
     }

@@ -11,6 +11,7 @@ import dev.rafthttp.demo.kv.KvStore;
 import dev.rafthttp.demo.kv.Replica;
 import dev.rafthttp.demo.load.WriteLoad;
 import dev.rafthttp.demo.load.WriteStats;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.fixture.FreeUrls;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.options.LogNames;
@@ -29,6 +30,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -64,7 +66,7 @@ class NodeProcessTest {
     private final long seed = System.nanoTime();
     private final List<URI> urls = Stream.generate(FreeUrls::next).limit(9).toList();
     private final String initialCluster = urls(0);
-    private final Map<String, SidecarProcess> sidecars = new TreeMap<>();
+    private final Map<String, ForkedMain> sidecars = new TreeMap<>();
     private final Map<String, NodeProcess> nodes = new ConcurrentSkipListMap<>();
     private final StopSignal stop = new StopSignal();
     private final HttpClient http = HttpClient.newBuilder()
@@ -89,12 +91,14 @@ class NodeProcessTest {
     @AfterEach
     void close() {
         nodes.values().forEach(NodeProcess::close);
-        sidecars.values().forEach(SidecarProcess::close);
+        sidecars.values().forEach(ForkedMain::close);
     }
 
     @Test
     void shouldLoseNothingWhenNodesAndSidecarsAreKilledAndComeBack() throws Exception {
-        NAMES.forEach(this::startSidecar);
+        for (String name : NAMES) {
+            startSidecar(name);
+        }
         NAMES.forEach(this::startNode);
         await().atMost(LIMIT).untilAsserted(() -> {
             for (String name : NAMES) {
@@ -127,7 +131,7 @@ class NodeProcessTest {
         assertThat(nodes.values())
                 .as("none gave up")
                 .allSatisfy(process -> assertThat(process.failure()).isEmpty());
-        assertToldAlike(replicas.get(0));
+        await().atMost(LIMIT).untilAsserted(() -> assertToldAlike(replicas.get(0)));
 
         List.copyOf(nodes.keySet()).forEach(name -> nodes.remove(name).close());
         NAMES.forEach(this::startNode);
@@ -144,10 +148,9 @@ class NodeProcessTest {
 
     /** A follower is away until the others have forgotten what it lacks, so that it needs a snapshot. */
     private void bringBackANode() {
-        String follower = NAMES.stream()
-                .filter(name -> !name.equals(leader().orElseThrow()))
-                .findFirst()
-                .orElseThrow();
+        String leader = awaitLeader();
+        String follower =
+                NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
         NodeProcess away = nodes.remove(follower);
         long appliedIndex = away.node().appliedIndex();
         away.close();
@@ -155,7 +158,7 @@ class NodeProcessTest {
         long forgotten = appliedIndex + KvNode.SNAPSHOT_EVERY / 5;
         await().atMost(LIMIT)
                 .until(() -> leader().map(nodes::get)
-                        .filter(leader -> leader.node().snapshotIndex() > forgotten)
+                        .filter(process -> process.node().snapshotIndex() > forgotten)
                         .isPresent());
 
         NodeProcess back = startNode(follower);
@@ -164,7 +167,7 @@ class NodeProcessTest {
     }
 
     private void bringBackTheLeadersSidecar(WriteStats stats) throws Exception {
-        String leader = leader().orElseThrow();
+        String leader = awaitLeader();
         sidecars.remove(leader).close();
         awaitMoreWrites(stats);
         assertThat(get(leader, "/healthz").statusCode()).isEqualTo(200);
@@ -180,7 +183,7 @@ class NodeProcessTest {
     }
 
     private void bringBackTheLeader(WriteStats stats) {
-        String leader = leader().orElseThrow();
+        String leader = awaitLeader();
         nodes.remove(leader).close();
         awaitMoreWrites(stats);
 
@@ -238,7 +241,7 @@ class NodeProcessTest {
             assertThat(status.get("keys").getAsInt())
                     .isEqualTo(replica.entries().size());
             assertThat(status.get("leader").getAsString())
-                    .isEqualTo(node(leader().orElseThrow()).id().toString());
+                    .isEqualTo(node(awaitLeader()).id().toString());
             JsonObject entries = json(get(name, "/kv/")).getAsJsonObject("entries");
             assertThat(entries.size()).isEqualTo(replica.entries().size());
             for (String through : NAMES) {
@@ -260,6 +263,11 @@ class NodeProcessTest {
         return leader().map(nodes::get).map(NodeProcess::node);
     }
 
+    /** There may be none for a moment, on a busy machine also without a cause. */
+    private String awaitLeader() {
+        return await().atMost(LIMIT).until(this::leader, Optional::isPresent).orElseThrow();
+    }
+
     private Optional<String> leader() {
         return nodes.entrySet().stream()
                 .filter(each -> each.getValue().node().isLeader())
@@ -275,15 +283,22 @@ class NodeProcessTest {
                 == 1;
     }
 
-    private void startSidecar(String name) {
-        List<String> tls = List.of(
-                "--node-cert-file=" + folder.resolve("certificate.pem"),
-                "--node-key-file=" + folder.resolve("key.pem"),
-                "--node-token-file=" + folder.resolve("token"));
-        sidecars.put(
-                name,
-                new SidecarProcess(
-                        name, initialCluster, sidecarUrl(name).toString(), folder, hasTls(name) ? tls : List.of()));
+    private void startSidecar(String name) throws IOException {
+        List<String> options = new ArrayList<>(List.of(
+                "sidecar",
+                "--name=" + name,
+                "--initial-cluster=" + initialCluster,
+                "--listen-node=" + sidecarUrl(name),
+                "--snapshot-dir=" + folder.resolve("snapshots-" + name),
+                "--state-dir=" + folder.resolve("state-" + name)));
+        if (hasTls(name)) {
+            options.addAll(List.of(
+                    "--node-cert-file=" + folder.resolve("certificate.pem"),
+                    "--node-key-file=" + folder.resolve("key.pem"),
+                    "--node-token-file=" + folder.resolve("token")));
+        }
+        Path log = folder.resolve("sidecar-" + name + ".log");
+        sidecars.put(name, new ForkedMain(List.of("-Xmx128m"), options, log));
     }
 
     private static boolean hasTls(String name) {

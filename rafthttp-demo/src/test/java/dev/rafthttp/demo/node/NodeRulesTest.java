@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.demo.command.StopSignal;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.fixture.FreeUrls;
 import dev.rafthttp.options.LogNames;
 import dev.rafthttp.options.Mistakes;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,39 +30,29 @@ class NodeRulesTest {
     void shouldKeepEachRuleThatShows() throws Exception {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
         String cluster = "a=" + urls.get(0) + ",b=" + urls.get(1) + ",c=" + urls.get(2);
-        Path report = folder.resolve("report");
-        Process verification = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "dev.rafthttp.sidecar.Main",
-                        "verify-node",
-                        "--name=a",
-                        "--initial-cluster=" + cluster,
-                        "--listen-node=" + urls.get(3),
-                        "--entries=5200",
-                        "--patience=20s")
-                .redirectErrorStream(true)
-                .redirectOutput(report.toFile())
-                .start();
-        try {
+        List<String> verifyNode = List.of(
+                "verify-node",
+                "--name=a",
+                "--initial-cluster=" + cluster,
+                "--listen-node=" + urls.get(3),
+                "--entries=5200",
+                "--patience=20s");
+        try (ForkedMain verification = new ForkedMain(List.of("-Xmx128m"), verifyNode, folder.resolve("report"))) {
             // Closed when it has failed, as its command does.
             try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
                 node.start();
 
-                await().atMost(LIMIT).until(() -> node.failure().isPresent() || !verification.isAlive());
+                await().atMost(LIMIT)
+                        .until(() -> node.failure().isPresent()
+                                || !verification.process().isAlive());
 
                 assertThat(node.failure()).containsInstanceOf(RemovedFromClusterException.class);
             }
-            assertThat(verification.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
+            assertThat(verification.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
-        } finally {
-            verification.destroyForcibly().onExit().join();
+            assertThat(verification.log())
+                    .contains("right     order", "right     reconnect", "right     removal", ", 0 wrong,");
         }
-        assertThat(Files.readString(report))
-                .contains("right     order", "right     reconnect", "right     removal", ", 0 wrong,");
     }
 
     private NodeOptions options(String cluster, List<URI> urls) {

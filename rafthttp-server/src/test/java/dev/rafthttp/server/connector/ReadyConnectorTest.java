@@ -2,6 +2,7 @@ package dev.rafthttp.server.connector;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.rafthttp.fixture.FreeUrls;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -15,14 +16,16 @@ class ReadyConnectorTest {
 
     @Test
     void shouldLeaveItsPortFreeWhenItIsClosed() throws Exception {
+        // None that another process may be given for a connection of its own meanwhile.
+        int port = FreeUrls.next().getPort();
         Server server = new Server();
         server.start();
         try {
             for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
                 ReadyConnector connector = new ReadyConnector(server, new HttpConnectionFactory());
                 connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());
+                connector.setPort(port);
                 connector.start();
-                int port = connector.getLocalPort();
                 new Socket(InetAddress.getLoopbackAddress(), port).close();
 
                 connector.close();

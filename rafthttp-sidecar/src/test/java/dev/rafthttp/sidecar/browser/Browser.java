@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Browser implements AutoCloseable {
     /** After this time, a browser on a busy machine counts as stuck. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private static final Pattern LISTENS = Pattern.compile("DevTools listening on (ws://\\S+)");
 

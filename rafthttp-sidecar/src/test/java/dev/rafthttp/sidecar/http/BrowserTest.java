@@ -99,7 +99,7 @@ class BrowserTest {
         // Another site than the API's, although it is the same machine.
         String page = "http://localhost:" + pages.getAddress().getPort() + "/page";
         try (Chromium browser = Chromium.start(folder, page)) {
-            assertThat(done.await(60, TimeUnit.SECONDS))
+            assertThat(done.await(3, TimeUnit.MINUTES))
                     .as(() -> "the page ends; the browser says " + browser.log())
                     .isTrue();
         }

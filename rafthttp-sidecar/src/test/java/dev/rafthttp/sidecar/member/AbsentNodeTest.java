@@ -130,14 +130,14 @@ class AbsentNodeTest extends SidecarFixture {
     void shouldHoldNoThreadAndNothingElseWhileStreamsAndPostsWaitForTheNode() throws Exception {
         startAmongMany();
         ByteArrayOutputStream filling = new ByteArrayOutputStream();
-        for (int i = 0; i < ROOM; i++) {
+        // One more than there is room for, all at once: a sender that is silent meanwhile may be taken for dead.
+        for (int i = 0; i <= ROOM; i++) {
             filling.writeBytes(Sidecars.frame(message(0, MessageType.MsgAppResp)));
         }
         Socket filler = stream(0, Lane.MESSAGE, filling.toByteArray());
-        await().atMost(LIMIT).until(() -> node().get("waitingMessages").getAsInt() == ROOM);
+        await().atMost(PATIENCE).until(() -> node().get("waitingMessages").getAsInt() == ROOM);
 
         List<Socket> streams = new ArrayList<>();
-        filler.getOutputStream().write(chunk(Sidecars.frame(message(0, MessageType.MsgAppResp))));
         streams.add(filler);
         for (int i = 0; i < PEERS; i++) {
             streams.add(stream(i, Lane.MSGAPP, msgAppFrame(i)));
@@ -152,10 +152,10 @@ class AbsentNodeTest extends SidecarFixture {
             posts.add(send(i % PEERS, Protocol.PIPELINE_PATH, "Content-Length: " + posted.length, posted));
         }
         int held = 2 * PEERS + POSTS;
-        await().atMost(LIMIT).until(() -> node().get("heldBack").getAsInt() == held);
+        await().atMost(PATIENCE).until(() -> node().get("heldBack").getAsInt() == held);
 
         // Those that took the requests end when they have found nothing to do.
-        await().atMost(LIMIT).until(() -> threads() < 20);
+        await().atMost(PATIENCE).until(() -> threads() < 20);
         assertThat(node().get("heldBack").getAsInt()).isEqualTo(held);
         for (Socket each : streams) {
             // The head, and acknowledgements again and again: one chunk of them has 13 bytes.

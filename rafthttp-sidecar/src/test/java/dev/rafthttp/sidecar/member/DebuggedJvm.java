@@ -6,6 +6,7 @@ import com.sun.jdi.Bootstrap;
 import com.sun.jdi.ClassType;
 import com.sun.jdi.LongValue;
 import com.sun.jdi.Method;
+import com.sun.jdi.ObjectCollectedException;
 import com.sun.jdi.ObjectReference;
 import com.sun.jdi.ReferenceType;
 import com.sun.jdi.VMDisconnectedException;
@@ -89,13 +90,19 @@ public final class DebuggedJvm implements AutoCloseable {
         ClassType type = (ClassType) jvm.classesByName(ERROR).get(0);
         Method constructor = type.concreteMethodByName("<init>", "(Ljava/lang/String;)V");
         try {
-            ObjectReference error = type.newInstance(
-                    reached.thread(),
-                    constructor,
-                    List.of(jvm.mirrorOf("of this test")),
-                    ObjectReference.INVOKE_SINGLE_THREADED);
-            reached.thread().stop(error);
-            thrown.complete(null);
+            while (!thrown.isDone()) {
+                try {
+                    ObjectReference error = type.newInstance(
+                            reached.thread(),
+                            constructor,
+                            List.of(jvm.mirrorOf("of this test")),
+                            ObjectReference.INVOKE_SINGLE_THREADED);
+                    reached.thread().stop(error);
+                    thrown.complete(null);
+                } catch (ObjectCollectedException again) {
+                    // Nothing in that JVM refers to the message or the error yet, and its other threads go on.
+                }
+            }
         } catch (RuntimeException
                 | com.sun.jdi.InvalidTypeException
                 | com.sun.jdi.ClassNotLoadedException

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.sidecar.nodes.GoModules;
 import java.io.File;
 import java.io.IOException;
@@ -24,10 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Runs the programs of examples/ as they are, each beside a sidecar of its own: that of the one under test in a process
- * of its own.
- */
+/** Runs the programs of examples/ as they are, each beside a sidecar of its own. */
 class ExamplesTest extends SidecarFixture {
     private static final Path EXAMPLES = Path.of("..", "examples");
     private static final String JAVA =
@@ -151,24 +149,21 @@ class ExamplesTest extends SidecarFixture {
                 .anyMatch(each -> Files.isExecutable(Path.of(each, program)));
     }
 
-    /** The sidecar of a, in a process of its own, at the same addresses every time. */
-    private Process sidecar() throws IOException {
-        return start(
-                "sidecar",
+    /** The sidecar of a, in a process of its own that can be killed, at the same addresses every time. */
+    private ForkedMain sidecar() throws IOException {
+        ForkedMain sidecar = new ForkedMain(
+                List.of("-Xmx128m"),
                 List.of(
-                        JAVA,
-                        "-Xmx128m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        CLASS_PATH,
-                        "dev.rafthttp.sidecar.Main",
                         "sidecar",
                         "--member-id=a",
                         "--cluster-id=cafe",
                         "--peer=a=" + peerA,
                         "--peer=b=" + peerB,
                         "--listen-node=" + nodeA,
-                        "--snapshot-dir=" + folder.resolve("snapshots-of-a")));
+                        "--snapshot-dir=" + folder.resolve("snapshots-of-a")),
+                output("sidecar"));
+        running.add(0, sidecar);
+        return sidecar;
     }
 
     private long answers(String name) {
@@ -193,7 +188,7 @@ class ExamplesTest extends SidecarFixture {
     @EnumSource
     void shouldBeatAndAnswer(Example example) throws Exception {
         start("answering", example.command(nodeB, Optional.empty()));
-        sidecar();
+        a();
 
         Process beating = start("beating", example.command(nodeA, Optional.of(BEATS)));
 
@@ -205,14 +200,14 @@ class ExamplesTest extends SidecarFixture {
     @EnumSource
     void shouldComeBackWhenItsSidecarIsKilledAndStartedAgain(Example example) throws Exception {
         start("answering", example.command(nodeB, Optional.empty()));
-        Process killed = sidecar();
+        ForkedMain killed = sidecar();
         Process beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitAnswers("beating", 1);
         // Which run it was must be known before another one can be told from it.
         await().atMost(PROGRAM_LIMIT)
                 .until(() -> read(output("beating")).lines().anyMatch(line -> line.startsWith("run ")));
 
-        killed.destroyForcibly().onExit().join();
+        killed.close();
         await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("beat: "));
         sidecar();
 
@@ -225,7 +220,7 @@ class ExamplesTest extends SidecarFixture {
     @EnumSource
     void shouldEndWithAStatusOfItsOwnWhenItsMemberIsRemoved(Example example) throws Exception {
         start("answering", example.command(nodeB, Optional.empty()));
-        sidecar();
+        a();
         Process beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitAnswers("beating", 1);
 

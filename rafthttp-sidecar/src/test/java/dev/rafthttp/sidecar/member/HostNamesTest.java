@@ -2,6 +2,8 @@ package dev.rafthttp.sidecar.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.fixture.ForkedMain;
+import dev.rafthttp.raftpb.Message;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -44,11 +46,18 @@ class HostNamesTest extends SidecarFixture {
         first.awaitHealthy(nodeA);
         second.awaitHealthy(nodeB);
         awaitStreams();
+        // On a busy machine, b gives up a stream for which it waits longer than a second.
+        postUntilReceived(frames(1, 1));
 
-        assertThat(post(frames(1, 100)).statusCode()).isEqualTo(200);
+        assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);
 
         DataInputStream received = read();
-        for (long index = 1; index <= 100; index++) {
+        Message message = next(received);
+        while (message.equals(Sidecars.message(1))) {
+            message = next(received);
+        }
+        assertThat(message).isEqualTo(Sidecars.message(2));
+        for (long index = 3; index <= 100; index++) {
             assertThat(next(received)).isEqualTo(Sidecars.message(index));
         }
         assertThat(get(peerA.resolve("/version")).body())

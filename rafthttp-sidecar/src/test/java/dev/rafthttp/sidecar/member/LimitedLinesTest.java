@@ -57,7 +57,7 @@ class LimitedLinesTest extends SidecarFixture {
     void shouldNameTheThreadThatPostsToTheNode() {
         b(Optional.of(Sidecars.freeUrl()));
 
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(node.threadsOf("the node does not take messages"))
                         .isNotEmpty()
                         .allMatch(thread -> thread.matches("callback-\\d+")));

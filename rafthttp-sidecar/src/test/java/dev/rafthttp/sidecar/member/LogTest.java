@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.fixture.ForkedMain;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

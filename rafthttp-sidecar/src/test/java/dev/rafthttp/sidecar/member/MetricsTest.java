@@ -53,25 +53,26 @@ class MetricsTest extends SidecarFixture {
             next(in);
         }
 
-        String sent = metrics(nodeA);
+        // A message is counted after it has been handed on.
+        await().atMost(PATIENCE).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
+    }
+
+    private static void assertCounted(String sent, String received, int bytes) {
         assertThat(value(
                         sent,
                         "rafthttp_sent_messages_total{lane=\"message\",local=\"a\",peer=\"b\",type=\"MsgAppResp\"}"))
                 .isEqualTo(1_000);
-        assertThat(value(sent, "etcd_network_peer_sent_bytes_total{To=\"b\"}")).isEqualTo(frames.length);
+        assertThat(value(sent, "etcd_network_peer_sent_bytes_total{To=\"b\"}")).isEqualTo(bytes);
         assertThat(value(sent, "etcd_network_active_peers{Local=\"a\",Remote=\"b\"}"))
                 .isEqualTo(1);
-        String received = metrics(nodeB);
         assertThat(
                         value(
                                 received,
                                 "rafthttp_received_messages_total{lane=\"message\",local=\"b\",peer=\"a\",type=\"MsgAppResp\"}"))
                 .isEqualTo(1_000);
         assertThat(value(received, "etcd_network_peer_received_bytes_total{From=\"a\"}"))
-                .isEqualTo(frames.length);
-        await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(value(metrics(nodeB), "rafthttp_node_taken_messages_total"))
-                        .isEqualTo(1_000));
+                .isEqualTo(bytes);
+        assertThat(value(received, "rafthttp_node_taken_messages_total")).isEqualTo(1_000);
     }
 
     @Test
@@ -127,7 +128,7 @@ class MetricsTest extends SidecarFixture {
         page.putAll(MetricsPage.section("The HTTP API and connections"));
         page.putAll(MetricsPage.section("The node of a sidecar"));
 
-        await().atMost(LIMIT).untilAsserted(() -> {
+        await().atMost(PATIENCE).untilAsserted(() -> {
             Map<String, String> exported = MetricsPage.rows(metrics(nodeA));
             exported.putAll(MetricsPage.rows(metrics(nodeB)));
             Map<String, String> ofProcess = new TreeMap<>(exported);

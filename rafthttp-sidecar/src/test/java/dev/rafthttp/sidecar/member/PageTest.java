@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -22,8 +21,6 @@ import org.junit.jupiter.api.Test;
 /** The page of a sidecar in a real browser. Pictures of it stay in target/screenshots. */
 class PageTest extends SidecarFixture {
     /** For a busy machine. The page itself asks every two seconds, and after each event. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-
     private static final String HEADLINE = "#headline";
 
     private Browser browser;

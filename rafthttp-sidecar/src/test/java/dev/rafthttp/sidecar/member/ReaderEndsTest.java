@@ -33,7 +33,7 @@ class ReaderEndsTest extends SidecarFixture {
     }
 
     private void awaitEnds(long readers) {
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .until(() -> node.lines().stream()
                                 .filter(line -> line.contains("reader at "))
                                 .filter(line -> line.endsWith(" ended") || line.endsWith(" went away"))

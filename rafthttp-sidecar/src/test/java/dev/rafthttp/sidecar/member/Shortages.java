@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,7 +89,7 @@ public final class Shortages implements AutoCloseable {
     public Shortages(List<String> arguments, URI node, Path log) throws Exception {
         this.node = node;
         jvm = new DebuggedJvm();
-        process = new ForkedMain(List.of("-Xmx64m", "-XX:+UseSerialGC", jvm.option()), arguments, log);
+        process = new ForkedMain(List.of("-Xmx64m", jvm.option()), arguments, log);
         jvm.attach();
         process.awaitHealthy(node);
     }

@@ -47,6 +47,7 @@ class SidecarClientTest extends SidecarFixture {
         b = started(client(nodeB, Sidecars.B, raftB).token("secret"));
         await().until(() ->
                 a.isConnected() && b.isConnected() && a.isReachable(Sidecars.B) && b.isReachable(Sidecars.A));
+        awaitStreams();
     }
 
     @Test

@@ -46,7 +46,7 @@ class SidecarFaultsTest extends SidecarFixture {
     void shouldLoseWhatComesFromAPeerWhenARuleIsForThatDirection() throws Exception {
         aWithExperiments();
         b(Optional.empty());
-        awaitStreams();
+        awaitStreams(nodeB);
         faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"from\":\"b\",\"limit\":1}]}");
         String toA = "{\"type\":\"MsgHeartbeat\",\"from\":\"11\",\"to\":\"10\",\"term\":\"1\",\"commit\":\"%d\"}";
         for (int commit = 1; commit <= 2; commit++) {

@@ -33,7 +33,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Two sidecars that a test starts, over real loopback HTTP, and how it asks them. */
 abstract class SidecarFixture {
+    /** For the answer to one request. */
     static final Duration LIMIT = Duration.ofSeconds(20);
+
+    /** For what takes several steps of several threads. */
+    static final Duration PATIENCE = Duration.ofMinutes(2);
 
     final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -141,13 +145,31 @@ abstract class SidecarFixture {
         return all.toByteArray();
     }
 
-    /** Until the streams are open, a few messages at most wait and are posted. */
+    private JsonObject firstPeerOf(URI node) throws IOException, InterruptedException {
+        return json(get(node.resolve("/v1/status")))
+                .getAsJsonArray("peers")
+                .get(0)
+                .getAsJsonObject();
+    }
+
+    /** Sends messages again and again until one arrives at b: what is written to a stream that ends is lost. */
+    void postUntilReceived(byte[] frames) throws IOException, InterruptedException {
+        long before = firstPeerOf(nodeB).get("received").getAsLong();
+        await().atMost(PATIENCE).until(() -> {
+            post(frames);
+            return firstPeerOf(nodeB).get("received").getAsLong() > before;
+        });
+    }
+
+    /** Until the streams from a are open, a few messages at most wait and are posted. */
     void awaitStreams() {
-        await().atMost(LIMIT)
-                .until(() -> json(get(nodeA.resolve("/v1/status")))
-                        .getAsJsonArray("peers")
-                        .get(0)
-                        .getAsJsonObject()
+        awaitStreams(nodeA);
+    }
+
+    /** The same for the streams from the sidecar of this node. */
+    void awaitStreams(URI node) {
+        await().atMost(PATIENCE)
+                .until(() -> firstPeerOf(node)
                         .getAsJsonObject("lanes")
                         .getAsJsonObject("message")
                         .get("attached")

@@ -119,11 +119,10 @@ class SidecarTest extends SidecarFixture {
 
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             post(Sidecars.frame(large));
-            await().atMost(LIMIT)
+            await().atMost(PATIENCE)
                     .until(() -> log.texts().stream().anyMatch(line -> line.contains("limit of " + maxMessage)));
         }
-        awaitStreams();
-        post(frames(2, 2));
+        postUntilReceived(frames(2, 2));
         HttpResponse<String> posted = http.send(
                 HttpRequest.newBuilder(peerB.resolve("/raft"))
                         .header(Protocol.CLUSTER_ID, "cafe")
@@ -162,7 +161,7 @@ class SidecarTest extends SidecarFixture {
 
         // Far more than the inbox, a lane's queue and all socket buffers between them take.
         JsonObject answer = json(post(largeFrames(40_000)));
-        await().atMost(LIMIT).until(() -> b.inbox().size() >= 4096);
+        await().atMost(PATIENCE).until(() -> b.inbox().size() >= 4096);
 
         assertThat(b.inbox().size()).isEqualTo(4096);
         assertThat(answer.get("dropped").getAsLong()).isPositive();
@@ -211,7 +210,7 @@ class SidecarTest extends SidecarFixture {
                     .isEqualTo(100);
         }
 
-        await().atMost(LIMIT).until(() -> taken.size() >= 3000);
+        await().atMost(PATIENCE).until(() -> taken.size() >= 3000);
         assertThat(taken)
                 .containsExactlyElementsOf(
                         LongStream.rangeClosed(1, 3000).boxed().toList());
@@ -266,7 +265,7 @@ class SidecarTest extends SidecarFixture {
         assertThat(status.get("name").getAsString()).isEqualTo("anna");
         JsonObject peer = status.getAsJsonArray("peers").get(0).getAsJsonObject();
         assertThat(peer.get("name").getAsString()).isEqualTo("bert");
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .until(() -> json(get(nodeA.resolve("/v1/status")))
                         .getAsJsonArray("peers")
                         .get(0)
@@ -292,7 +291,7 @@ class SidecarTest extends SidecarFixture {
         });
         node.start();
 
-        await().atMost(LIMIT).until(() -> get(nodeB.resolve("/readyz")).statusCode() == 200);
+        await().atMost(PATIENCE).until(() -> get(nodeB.resolve("/readyz")).statusCode() == 200);
         assertThat(posts).containsExactly(0);
     }
 

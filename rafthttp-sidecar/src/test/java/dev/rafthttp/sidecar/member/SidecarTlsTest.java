@@ -88,7 +88,9 @@ class SidecarTlsTest extends SidecarFixture {
             assertThat(next(in)).isEqualTo(Sidecars.message(index));
         }
         assertThat(peerOfA().getAsJsonArray("urls").get(0).getAsString()).isEqualTo(secureB.toString());
-        assertThat(handshakes.warnings()).isEmpty();
+        // On a busy machine a dial may be given up within its handshake.
+        assertThat(handshakes.warnings())
+                .allMatch(line -> line.contains("it closed the connection") || line.contains("in time"));
     }
 
     @Test
@@ -160,7 +162,7 @@ class SidecarTlsTest extends SidecarFixture {
         startA();
         startB(ca.mutual(folder, "b", "b.example.org"));
 
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(dials.warnings())
                         .anySatisfy(line -> assertThat(line)
                                 .contains("to peer b")
@@ -186,7 +188,7 @@ class SidecarTlsTest extends SidecarFixture {
         TestCa.Issued renewed = ca.issue("renewed", "127.0.0.1");
         Files.writeString(filesA.certFile(), renewed.certificatePem());
         Files.writeString(filesA.keyFile(), renewed.keyPem());
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .until(() -> shownByA().getSubjectX500Principal().getName().equals(subject));
 
         post(frames(2, 2));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.BufferedReader;
@@ -52,7 +53,7 @@ class SmallHeapTest extends SidecarFixture {
     @BeforeEach
     void start() throws IOException {
         sidecar = new ForkedMain(
-                List.of("-Xmx64m", "-XX:+UseSerialGC"),
+                List.of("-Xmx64m"),
                 List.of(
                         "sidecar",
                         "--member-id=a",
@@ -142,7 +143,7 @@ class SmallHeapTest extends SidecarFixture {
                 .setTerm(7)
                 .build();
         byte[] body = message.toByteArray();
-        await().atMost(LIMIT).untilAsserted(() -> {
+        await().atMost(PATIENCE).untilAsserted(() -> {
             Socket post = send(peerA, "/raft", PEER_HEADERS, body.length, body, body.length);
             assertThat(outcome(post)).isEqualTo("204");
         });

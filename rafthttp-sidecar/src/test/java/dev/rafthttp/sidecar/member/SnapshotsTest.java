@@ -302,7 +302,7 @@ class SnapshotsTest extends SidecarFixture {
         awaitStreams();
         try (Socket socket = begun(44)) {
             CompletableFuture<Void> closing = CompletableFuture.runAsync(a::close);
-            await().atMost(LIMIT).until(() -> get(nodeA.resolve("/v1/messages"), "POST") == 503);
+            await().atMost(PATIENCE).until(() -> get(nodeA.resolve("/v1/messages"), "POST") == 503);
 
             assertThat(closing).isNotDone();
             socket.getOutputStream().write(database);

@@ -143,12 +143,12 @@ class StalledClientsTest extends SidecarFixture {
         stall(CLIENTS, head, snapshotFrame(), new byte[10]);
 
         assertServed();
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(clients.stream()
                                 .filter(StalledClientsTest::hasAnswer)
                                 .count())
                         .isEqualTo(CLIENTS - SENDING));
-        assertNoThreadReadsADatabase();
+        await().untilAsserted(StalledClientsTest::assertNoThreadReadsADatabase);
         List<String> answers = new ArrayList<>();
         for (Socket client : clients) {
             client.shutdownOutput();
@@ -177,7 +177,7 @@ class StalledClientsTest extends SidecarFixture {
         stall(CLIENTS, head("GET", "/v1/messages", ""));
         stall(CLIENTS, head("GET", "/v1/events", "Last-Event-ID: 1a-1\r\n"));
         stall(CLIENTS, head("GET", "/v1/tap", ""));
-        await().atMost(LIMIT)
+        await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(json(get(nodeA.resolve("/v1/status")))
                                 .getAsJsonObject("node")
                                 .get("attached")

@@ -39,7 +39,8 @@ class TracingPageTest extends SidecarFixture {
     void shouldMakeASpanOfAnAppendAndItsAnswer() throws Exception {
         a();
         b(Optional.empty());
-        awaitStreams();
+        awaitStreams(nodeA);
+        awaitStreams(nodeB);
         SdkTracerProvider tracing = SdkTracerProvider.builder()
                 .addSpanProcessor(SimpleSpanProcessor.create(spans))
                 .build();
@@ -68,7 +69,7 @@ class TracingPageTest extends SidecarFixture {
                         .setTo(Sidecars.A.value())
                         .setIndex(1));
 
-        await().atMost(LIMIT).until(() -> !spans.getFinishedSpanItems().isEmpty());
+        await().atMost(PATIENCE).until(() -> !spans.getFinishedSpanItems().isEmpty());
         SpanData span = spans.getFinishedSpanItems().get(0);
         assertThat(span.getName()).isEqualTo("raft append");
         assertThat(span.getEndEpochNanos()).isGreaterThanOrEqualTo(span.getStartEpochNanos());

@@ -16,7 +16,6 @@ class GoClientTest {
         Path log = folder.resolve("log");
         GoModules.assumeUsable(module, log);
 
-        GoModules.go(module, log, "vet", "./...");
-        GoModules.go(module, log, "test", "-count=1", "./...");
+        GoModules.go(module, log, "test", "-vet=all", "-count=1", "./...");
     }
 }

@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.fixture.FreeUrls;
-import dev.rafthttp.sidecar.member.ForkedMain;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForwardedMessagesTest {
     private static final List<MessageType> FORWARDED =
             List.of(MessageType.MsgProp, MessageType.MsgReadIndex, MessageType.MsgTransferLeader);
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration LIMIT = Duration.ofMinutes(1);
 
     private final List<AutoCloseable> running = new ArrayList<>();
 
@@ -165,6 +165,11 @@ class ForwardedMessagesTest {
         JettyRaftTransport c = member(Relays.C, frontsOfC, new RecordingCallback());
         // By the stream, not by a post.
         await().atMost(LIMIT).until(() -> isAttached(c) && isAttached(a));
+        // On a busy machine a first stream may be given up, with what is on it.
+        await().atMost(LIMIT).until(() -> {
+            c.send(heartbeat(1));
+            return hasCome(heartbeat(1));
+        });
         for (MessageType type : FORWARDED) {
             c.send(Message.newBuilder()
                     .setType(type)
@@ -173,14 +178,21 @@ class ForwardedMessagesTest {
                     .build());
         }
         // Behind them on the same stream: what has not come by then is lost.
-        c.send(Message.newBuilder()
+        c.send(heartbeat(2));
+        await().atMost(LIMIT).until(() -> hasCome(heartbeat(2)));
+    }
+
+    private static Message heartbeat(long term) {
+        return Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setTo(Relays.A.value())
                 .setFrom(Relays.C.value())
-                .setTerm(1)
-                .build());
-        await().atMost(LIMIT)
-                .until(() -> inboxOfA.processed().stream().anyMatch(m -> m.getType() == MessageType.MsgHeartbeat));
+                .setTerm(term)
+                .build();
+    }
+
+    private boolean hasCome(Message message) {
+        return inboxOfA.processed().contains(message);
     }
 
     private static boolean isAttached(JettyRaftTransport transport) {

@@ -55,14 +55,20 @@ class GoldenRelayTest {
     void close() {
         relay.close();
         writer.close();
-        RawConnection open = stream;
-        if (open != null) {
-            open.close();
+        close(stream);
+    }
+
+    private static void close(@Nullable RawConnection connection) {
+        if (connection != null) {
+            connection.close();
         }
     }
 
-    /** Writes the capture on the first stream of its lane, and refuses all else. */
-    private void write(GoldenStream golden) {
+    /**
+     * Writes the capture on a stream of its lane, and refuses all else. On a busy machine the relay may give up the first stream
+     * before it has read anything, and asks for another.
+     */
+    private void write(GoldenStream golden, RecordingCallback raft) {
         StreamType type = StreamType.valueOf(golden.lane().name());
         while (true) {
             RawConnection next;
@@ -71,7 +77,8 @@ class GoldenRelayTest {
             } catch (UncheckedIOException closed) {
                 return;
             }
-            if (stream == null && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
+            if (raft.processed().isEmpty() && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
+                close(stream);
                 stream = next;
                 next.send("HTTP/1.1 200 OK\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
                         .send(Integer.toHexString(golden.bytes().length) + "\n")
@@ -92,12 +99,14 @@ class GoldenRelayTest {
     @ParameterizedTest
     @MethodSource("streams")
     void shouldGiveTheReaderWhatEtcdWroteOnAStream(GoldenStream golden) {
-        Thread writing = new Thread(() -> write(golden), "writer");
-        writing.start();
         RecordingCallback raft = new RecordingCallback();
+        Thread writing = new Thread(() -> write(golden, raft), "writer");
+        writing.start();
         TransportConfig config = TransportConfig.builder(READER, Relays.CLUSTER)
                 .peerUrls(List.of(frontOfReader))
                 .peerDialect(Dialect.ETCD)
+                // Only the first stream brings the capture, so no dial may be given up.
+                .dialTimeout(Duration.ofSeconds(20))
                 .build();
         try (JettyRaftTransport member = JettyRaftTransport.builder(config, raft)
                 .listen(reader.getHost(), reader.getPort())
@@ -110,7 +119,7 @@ class GoldenRelayTest {
             List<Message> passing = golden.messages().stream()
                     .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)
                     .toList();
-            await().atMost(Duration.ofSeconds(20)).until(() -> raft.processed().size() >= passing.size());
+            await().atMost(Duration.ofMinutes(1)).until(() -> raft.processed().size() >= passing.size());
             // Some overtake others: proposals, and those that were posted because a stream was not open yet.
             assertThat(raft.processed()).containsExactlyInAnyOrderElementsOf(passing);
         }

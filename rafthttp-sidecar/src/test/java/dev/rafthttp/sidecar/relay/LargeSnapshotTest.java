@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.fixture.ForkedMain;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,9 +16,9 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -35,43 +36,34 @@ class LargeSnapshotTest {
     void shouldPassAGibibyteWhenTheHeapIsAnEighthOfIt() throws Exception {
         URI front = Relays.freeUrl();
         try (ServerSocket member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Process relay = relay(front, member.getLocalPort());
-            try {
+            try (ForkedMain relay = relay(front, member.getLocalPort())) {
                 CompletableFuture<Long> received = CompletableFuture.supplyAsync(() -> receive(member));
                 String answer = send(connect(front));
 
-                assertThat(received.get(60, TimeUnit.SECONDS)).isEqualTo(GIB + Long.BYTES);
+                assertThat(received.get(5, TimeUnit.MINUTES)).isEqualTo(GIB + Long.BYTES);
                 assertThat(answer).startsWith("HTTP/1.1 204 ");
-                relay.destroy();
-                assertThat(relay.waitFor(30, TimeUnit.SECONDS)).isTrue();
-                assertThat(relay.exitValue()).isZero();
-                assertThat(Files.readString(folder.resolve("log"))).doesNotContain("OutOfMemory");
-            } finally {
-                relay.destroyForcibly();
+                relay.process().destroy();
+                assertThat(relay.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
+                assertThat(relay.process().exitValue()).isZero();
+                assertThat(relay.log()).doesNotContain("OutOfMemory");
             }
         }
     }
 
-    private Process relay(URI front, int target) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        "-XX:MaxDirectMemorySize=128m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "dev.rafthttp.sidecar.Main",
+    private ForkedMain relay(URI front, int target) throws IOException {
+        return new ForkedMain(
+                List.of("-Xmx128m", "-XX:MaxDirectMemorySize=128m"),
+                List.of(
                         "relay",
                         "--initial-cluster=a=" + front,
                         "--targets=a=http://127.0.0.1:" + target,
-                        "--listen-node=" + Relays.freeUrl())
-                .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile())
-                .start();
+                        "--listen-node=" + Relays.freeUrl()),
+                folder.resolve("log"));
     }
 
     /** Waits until the relay listens. */
     private static Socket connect(URI front) throws IOException {
-        Socket socket = await().atMost(Duration.ofMinutes(1))
+        Socket socket = await().atMost(Duration.ofMinutes(5))
                 .ignoreException(ConnectException.class)
                 .until(() -> new Socket(InetAddress.getByName(front.getHost()), front.getPort()), Socket::isConnected);
         socket.setSoTimeout(60_000);

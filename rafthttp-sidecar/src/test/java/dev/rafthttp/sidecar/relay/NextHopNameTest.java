@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rafthttp.sidecar.member.ForkedMain;
+import dev.rafthttp.fixture.ForkedMain;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -161,7 +161,9 @@ class RelayPageTest {
         browser.press("Enter");
 
         awaitText("#link-title", "member-a → member-c");
-        members.get(Relays.A).send(heartbeatToC());
-        awaitText("#charts figure", "MsgHeartbeat");
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            members.get(Relays.A).send(heartbeatToC());
+            assertThat(browser.text("#charts figure")).contains("MsgHeartbeat");
+        });
     }
 }

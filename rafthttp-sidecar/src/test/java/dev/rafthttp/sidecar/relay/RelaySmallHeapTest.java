@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.member.ForkedMain;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -65,7 +65,7 @@ class RelaySmallHeapTest {
         member.start();
         URI node = Relays.freeUrl();
         relay = new ForkedMain(
-                List.of("-Xmx" + HEAP_MIB + "m", "-XX:+UseSerialGC"),
+                List.of("-Xmx" + HEAP_MIB + "m"),
                 List.of(
                         "relay",
                         "--initial-cluster=a=" + front + ",b=" + Relays.freeUrl(),

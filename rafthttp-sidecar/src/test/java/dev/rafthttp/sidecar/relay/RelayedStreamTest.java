@@ -54,7 +54,8 @@ class RelayedStreamTest {
             try (RawConnection b = ask(version);
                     RawConnection answering = a.accept()) {
                 assertThat(answering.head()).contains("X-Server-Version: " + version + "\n");
-                answering.send("HTTP/1.1 404 Not Found\nContent-Length: 0\n\n");
+                // Otherwise the relay may ask again on this connection, which ends here.
+                answering.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n");
                 b.head();
             }
         }
