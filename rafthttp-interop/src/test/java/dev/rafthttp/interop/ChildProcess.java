@@ -93,7 +93,7 @@ final class ChildProcess implements AutoCloseable {
     }
 
     private void signal(String name) {
-        Commands.run(Duration.ofSeconds(5), "kill", "-" + name, Long.toString(pid()));
+        Commands.run(END_LIMIT, "kill", "-" + name, Long.toString(pid()));
     }
 
     private void forget() {

@@ -1,59 +1,18 @@
 package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
  * What real etcd members must go through unharmed with every wiring, also with TLS: large values, a snapshot, a member
- * that comes and goes, and one that is killed. Relays, if there are any, account for every message.
+ * that comes and goes, and one that is killed.
  */
-abstract class CoreInterop extends InteropTest {
-    /** More than the 5,000 entries that a leader keeps for a follower that is behind. */
-    private static final int MORE_THAN_A_LEADER_KEEPS = 6_000;
-
+abstract class CoreInterop extends LargeInterop {
     CoreInterop(Wiring.Form form) {
         super(form);
-    }
-
-    @Test
-    @Order(20)
-    void shouldStoreAMegabyteWhenOneValueIsThatLarge() {
-        for (EtcdMember member : cluster.members()) {
-            Load.put(cluster, List.of(member), ledger, "megabyte/" + member.name(), 1, 1 << 20);
-        }
-    }
-
-    /** Before any other snapshot is sent: etcd does not shorten its log for 30 seconds after one. */
-    @Test
-    @Order(48)
-    void shouldCatchUpWhenAFollowerNeedsASnapshot() {
-        EtcdMember follower = cluster.followers().get(0);
-        List<EtcdMember> others = new ArrayList<>(cluster.members());
-        others.remove(follower);
-        audit.breaks(follower);
-        // While it restores the snapshot it knows no peers.
-        audit.expects("failed to find remote peer in cluster");
-        follower.process().kill();
-        Load.put(cluster, others, ledger, "snapshot", MORE_THAN_A_LEADER_KEEPS, 1_000);
-
-        follower.restart();
-
-        cluster.awaitHealthy();
-        cluster.assertSameHash();
-        assertThat(audit.lines())
-                .as("the leader sends a snapshot")
-                .anyMatch(line -> line.message().equals("sent database snapshot to writer"))
-                .as("the follower applies it")
-                .anyMatch(line ->
-                        line.member().equals(follower.name()) && line.message().equals("applied snapshot"));
     }
 
     @Test
@@ -61,16 +20,24 @@ abstract class CoreInterop extends InteropTest {
     void shouldVoteAndThenEndWhenAMemberIsAddedPromotedAndRemoved() {
         // Asked again until it agrees: it changes members only when all have been connected for five seconds.
         audit.expects("rejecting member (add|promote|remove) request.*unhealthy cluster");
+        List<EtcdMember> voters = List.copyOf(cluster.members());
         EtcdMember added = cluster.addLearner("d");
-        audit.breaks(added);
+        // Since 3.7, a member that begins with a long snapshot refuses everything, itself included, until the next
+        // entry comes.
+        try (Load load = Load.start(cluster, voters, ledger, "joining")) {
+            audit.breaks(added);
+            awaitPuts(load, 1);
+        }
         // It is dialled before it has caught up far enough to know by whom.
         audit.expects("failed to find remote peer in cluster");
         // When it is removed, what it sends is refused until it is told.
         audit.expects(
                 "rejected stream from remote peer because it was removed|rejected Raft message from removed member");
         audit.expects("failed to process Raft message.*cannot process message from removed member");
-        // It stops its Raft while messages still come.
-        audit.expectsOf(added, "failed to process Raft message.*raft: stopped");
+        // It stops its Raft while messages still come, or takes one for so long that its sender gives up.
+        audit.expectsOf(added, "failed to process Raft message.*(raft: stopped|context canceled)");
+        // It is asked to vote before it has caught up.
+        audit.expects("rejecting promote learner|failed to promote a member.*in sync with leader");
         audit.expects("the member has been permanently removed|data-dir used by this member must be removed");
         cluster.promote(added);
         cluster.awaitHealthy();
@@ -97,45 +64,5 @@ abstract class CoreInterop extends InteropTest {
             leader.restart();
             awaitPuts(load, 500);
         }
-    }
-
-    @AfterEach
-    void holdTheRelaysToTheirAccounts() {
-        if (hasFailed()) {
-            return;
-        }
-        whenAtRest(status -> {
-            assertThat(status.undecodable())
-                    .as("decode errors and corrupt streams")
-                    .isZero();
-            assertThat(status.flows()).allSatisfy(CoreInterop::assertBalanced);
-        });
-        assertThat(cluster.wiring().relays())
-                .filteredOn(relay -> relay.process().isAlive())
-                .extracting(Relay::safety)
-                .allSatisfy(safety -> {
-                    assertThat(safety.get("messages").getAsLong()).isPositive();
-                    assertThat(safety.get("violations").getAsJsonArray()).isEmpty();
-                });
-    }
-
-    static void assertBalanced(String flow, RelayStatus.Flow counts) {
-        assertThat(counts.out() + counts.dropped()).as(flow).isEqualTo(counts.in());
-    }
-
-    /** Between two heartbeats no message is on its way. */
-    final void whenAtRest(Consumer<RelayStatus> holds) {
-        await("the relays' accounts to balance")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(30))
-                .untilAsserted(() -> assertThat(relayStatuses()).allSatisfy(holds));
-    }
-
-    /** Of the relays that run; empty if the members are wired directly. */
-    final List<RelayStatus> relayStatuses() {
-        return cluster.wiring().relays().stream()
-                .filter(relay -> relay.process().isAlive())
-                .map(relay -> RelayStatus.of(relay.status()))
-                .toList();
     }
 }

@@ -158,6 +158,26 @@ final class EtcdCluster implements AutoCloseable {
                 .until(() -> leaderNow(candidates), found -> found != null);
     }
 
+    /** Lets the leader hand over to another member, which on a busy machine takes more than one try. */
+    void handOverTo(EtcdMember next) {
+        String id = idOf(next);
+        await("leadership of member " + next.name())
+                .atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
+                .until(() -> {
+                    EtcdMember leader = leader();
+                    if (leader != next) {
+                        etcdctl(leader).run("move-leader", id);
+                    }
+                    return leader == next;
+                });
+    }
+
+    /** How many streams the relays, if there are any, have cut because nothing came for a while. */
+    long silentStreams() {
+        return wiring.relays().stream().mapToLong(Relay::silentStreams).sum();
+    }
+
     List<EtcdMember> followers() {
         EtcdMember leader = leader();
         return members().stream().filter(member -> member != leader).toList();
@@ -318,7 +338,11 @@ final class EtcdCluster implements AutoCloseable {
     void move(EtcdMember member) {
         String id = idOf(member);
         MemberUrls moved = wiring.move(member.urls());
-        etcdctl().run("member", "update", id, "--peer-urls=" + moved.front());
+        await("the new peer URL of member " + member.name())
+                .atMost(PATIENCE)
+                .untilAsserted(() -> assertThatCode(
+                                () -> etcdctl().run("member", "update", id, "--peer-urls=" + moved.front()))
+                        .doesNotThrowAnyException());
         wiring.update(moved, id);
         member.process().kill();
         member.restartAt(moved);

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
@@ -28,8 +30,7 @@ abstract class EtcdInterop extends CoreInterop {
         EtcdMember next = cluster.followers().get(0);
         try (Load load = Load.start(cluster, cluster.members(), ledger, "handed-over")) {
             awaitPuts(load, 200);
-            cluster.etcdctl(cluster.leader()).run("move-leader", cluster.idOf(next));
-            assertThat(cluster.leader().name()).isEqualTo(next.name());
+            cluster.handOverTo(next);
             awaitPuts(load, 200);
         }
     }
@@ -39,12 +40,19 @@ abstract class EtcdInterop extends CoreInterop {
     void shouldKeepALeaseWhenItIsRenewedThroughAFollower() {
         Etcdctl follower = cluster.etcdctl(cluster.followers().get(0));
         String lease = follower.run("lease", "grant", "60").split(" ")[1];
+        long granted = System.nanoTime();
         follower.run("put", "--lease=" + lease, "leased", "here");
-        await("some seconds of the lease to pass").atMost(PATIENCE).until(() -> secondsLeft(lease) <= 58);
 
-        follower.run("lease", "keep-alive", "--once", lease);
+        // Until the lease would have ended.
+        await("more time than the lease had without being renewed")
+                .atMost(Duration.ofSeconds(55))
+                .pollInterval(Duration.ofMillis(200))
+                .until(() -> {
+                    follower.run("lease", "keep-alive", "--once", lease);
+                    long passed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - granted);
+                    return secondsLeft(lease) > 60 - passed;
+                });
 
-        assertThat(secondsLeft(lease)).isGreaterThan(58);
         follower.run("lease", "revoke", lease);
         assertThat(follower.run("get", "leased")).isEmpty();
     }

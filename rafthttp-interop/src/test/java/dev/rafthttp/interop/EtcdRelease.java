@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -17,7 +19,7 @@ import java.util.regex.Pattern;
  * @param flags that its members start with, since the names of some differ from version to version
  */
 record EtcdRelease(String version, String etcd, String etcdctl, String restorer, List<String> flags) {
-    /** The system property that chooses the version for tests. Without it, they take the etcd on the PATH. */
+    /** The system property that chooses the version for tests. Without it, they take the newest that there is. */
     private static final String PROPERTY = "etcd.version";
 
     private static final Pattern VERSION = Pattern.compile("etcd Version: (\\S+)");
@@ -68,9 +70,16 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
             return find(asked)
                     .orElseGet(() -> abort("SKIPPED: etcd " + asked + " is missing; .ci/etcd install " + asked));
         }
-        return onPath().orElseGet(
-                        () -> abort("SKIPPED: etcd or etcdctl is not on the PATH; Debian's etcd-server and etcd-client"
-                                + " have them. -D" + PROPERTY + " takes a version that .ci/etcd has installed"));
+        return newest().or(EtcdRelease::onPath)
+                .orElseGet(
+                        () -> abort("SKIPPED: etcd or etcdctl is missing: .ci/etcd install, or Debian's etcd-server and"
+                                + " etcd-client"));
+    }
+
+    private static Optional<EtcdRelease> newest() {
+        List<String> versions = new ArrayList<>(versions());
+        Collections.reverse(versions);
+        return versions.stream().flatMap(version -> find(version).stream()).findFirst();
     }
 
     private static Optional<EtcdRelease> onPath() {

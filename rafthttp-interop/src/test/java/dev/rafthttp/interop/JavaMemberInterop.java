@@ -5,11 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.fixture.FreeUrls;
 import dev.rafthttp.interop.follower.FollowerMember;
-import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.tls.PeerTls;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -29,16 +27,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two etcd members and one in Java, which is one of their three voters, and what tests do with them. */
-abstract class JavaMemberInterop {
+/**
+ * Two etcd members and one in Java, which is one of their three voters, and what tests do with them.
+ *
+ * @param <M> how the member in Java gets its messages
+ */
+abstract class JavaMemberInterop<M extends FollowerMember> {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String TOKEN = "java-member";
     /** What etcd has at the level of warnings: a stream is attached, perhaps in place of one whose dial was given up. */
@@ -55,16 +58,24 @@ abstract class JavaMemberInterop {
     private final Set<EtcdMember> restarted = new HashSet<>();
     private final Instant begin = Instant.now();
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
     EtcdRelease release;
-    FollowerMember java;
+    M java;
     EtcdMember a;
     EtcdMember b;
 
     /** The files of peer TLS of one member; empty: it speaks none. */
     abstract Optional<PeerTls> tls(String name);
+
+    /** Makes the member in Java. */
+    abstract M javaMember(String name, Founders founders);
+
+    /** Options with which the etcd members start, besides those that all need. */
+    List<String> etcdOptions() {
+        return List.of();
+    }
 
     @BeforeEach
     void start() {
@@ -75,15 +86,11 @@ abstract class JavaMemberInterop {
             URI url = FreeUrls.next();
             cluster.put(name, tls.containsKey(name) ? URI.create("https://" + url.getAuthority()) : url);
         }
-        java = new FollowerMember(
-                "c", cluster, TOKEN, ServerVersion.parse(release.version()), Optional.ofNullable(tls.get("c")));
+        Founders founders = new Founders(cluster, TOKEN);
+        java = javaMember("c", founders);
         java.start();
-        List<String> bootstrap = List.of(
-                "--initial-cluster="
-                        + cluster.entrySet().stream()
-                                .map(each -> each.getKey() + "=" + each.getValue())
-                                .collect(Collectors.joining(",")),
-                "--initial-cluster-token=" + TOKEN);
+        List<String> bootstrap = new ArrayList<>(founders.options());
+        bootstrap.addAll(etcdOptions());
         a = etcd("a", cluster.get("a"), FreeUrls.next(), folder.resolve("a"), bootstrap);
         b = etcd("b", cluster.get("b"), FreeUrls.next(), folder.resolve("b"), bootstrap);
         awaitHealthy(a, b);
@@ -95,6 +102,11 @@ abstract class JavaMemberInterop {
                 release, new MemberUrls(name, Host.MACHINE, peer, peer, client), home, bootstrap, tlsFlags(name));
         members.put(name, member);
         return member;
+    }
+
+    /** As {@link #tls}, which may make new files each time. */
+    Optional<PeerTls> filesOf(String name) {
+        return Optional.ofNullable(tls.get(name));
     }
 
     private List<String> tlsFlags(String name) {
@@ -118,7 +130,7 @@ abstract class JavaMemberInterop {
     }
 
     /** Writes through the survivor commit only because the Java member acknowledges them, or votes for it before. */
-    void outlive(EtcdMember killed, EtcdMember survivor, String prefix) throws Exception {
+    void outlive(EtcdMember killed, EtcdMember survivor, String prefix) {
         killed.process().kill();
         awaitHealthy(survivor);
         int before = java.acknowledged();
@@ -138,6 +150,12 @@ abstract class JavaMemberInterop {
 
     /** The Java member is never killed; so whatever happens to the others, nothing is to be said of it. */
     void assertNoComplaint() {
+        assertThat(complaints()).isEmpty();
+        assertThat(java.failures()).isEmpty();
+    }
+
+    /** What is suspicious in what the other members say of the Java member. */
+    List<LogScan.Line> complaints() {
         List<LogScan.Line> complaints = new ArrayList<>();
         members.forEach((name, member) -> LogScan.lines(name, member.log(), begin).stream()
                 .filter(line ->
@@ -146,8 +164,7 @@ abstract class JavaMemberInterop {
                 .filter(line -> !restarted.contains(member)
                         || !OF_A_RESTART.matcher(line.message()).find())
                 .forEach(complaints::add));
-        assertThat(complaints).isEmpty();
-        assertThat(java.failures()).isEmpty();
+        return complaints;
     }
 
     void assertDecodedWhatWasPut() {
@@ -168,17 +185,62 @@ abstract class JavaMemberInterop {
         return said.toString();
     }
 
-    void put(EtcdMember through, String prefix, int count, int bytes) throws Exception {
-        try (Client client = Client.builder().endpoints(through.urls().client()).build()) {
-            List<CompletableFuture<?>> puts = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                String key = "%s/%05d".formatted(prefix, i);
-                String value = i + "v".repeat(bytes);
-                acknowledged.put(key, value);
-                puts.add(client.getKVClient().put(bytes(key), bytes(value)));
-            }
-            CompletableFuture.allOf(puts.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
+    /** Puts many keys; all again if one is refused, as by a leader that has lost its office on a busy machine. */
+    void put(EtcdMember through, String prefix, int count, int bytes) {
+        Map<String, String> pairs = new TreeMap<>();
+        for (int i = 0; i < count; i++) {
+            pairs.put("%s/%05d".formatted(prefix, i), i + "v".repeat(bytes));
         }
+        acknowledged.putAll(pairs);
+        try (Client client = Client.builder().endpoints(through.urls().client()).build()) {
+            await("puts of " + prefix)
+                    .atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(200))
+                    .ignoreExceptionsInstanceOf(ExecutionException.class)
+                    .until(() -> {
+                        CompletableFuture<?>[] puts = pairs.entrySet().stream()
+                                .map(pair -> client.getKVClient().put(bytes(pair.getKey()), bytes(pair.getValue())))
+                                .toArray(CompletableFuture[]::new);
+                        CompletableFuture.allOf(puts).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                        return true;
+                    });
+        }
+    }
+
+    /** Lets the Java member ask the leader to put a key, until it is put: what it sends may be dropped. */
+    void propose(String key, String value) {
+        acknowledged.put(key, value);
+        repeatUntil(
+                "the put that was proposed", () -> value.equals(java.puts().get(key)), () -> java.propose(key, value));
+    }
+
+    /** Lets the Java member ask the leader for the index of a read, until it has one. */
+    void askForReadIndex() {
+        repeatUntil("the index for a read", () -> java.readIndex() > 0, java::askForReadIndex);
+    }
+
+    private static void repeatUntil(String what, BooleanSupplier isDone, Runnable send) {
+        await(what)
+                .atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(200))
+                .until(() -> {
+                    if (!isDone.getAsBoolean()) {
+                        send.run();
+                    }
+                    return isDone.getAsBoolean();
+                });
+    }
+
+    /** The other of the two etcd members. */
+    EtcdMember other(EtcdMember member) {
+        return member == a ? b : a;
+    }
+
+    /** Forgets all puts until now: the Java member got them in a database, or will. */
+    void forgetPuts() {
+        acknowledged.clear();
     }
 
     private static ByteSequence bytes(String text) {
@@ -241,6 +303,11 @@ abstract class JavaMemberInterop {
         return hex(status(member).getAsJsonObject("header"), "member_id");
     }
 
+    /** The revision of the last change that a member has applied. */
+    long revision(EtcdMember member) {
+        return status(member).getAsJsonObject("header").get("revision").getAsLong();
+    }
+
     private static String hex(JsonObject of, String field) {
         return Long.toHexString(of.get(field).getAsBigInteger().longValue());
     }
@@ -271,19 +338,5 @@ abstract class JavaMemberInterop {
 
     private Etcdctl etcdctl(EtcdMember member) {
         return new Etcdctl(release, List.of(member.urls().client()));
-    }
-
-    Map<String, Map<Lane, String>> lanes() {
-        Map<String, Map<Lane, String>> lanes = new TreeMap<>();
-        for (PeerStatus peer : java.status().peers()) {
-            Map<Lane, String> each = new TreeMap<>();
-            peer.lanes()
-                    .forEach((lane, status) -> each.put(
-                            lane,
-                            "sent " + status.sent() + " in doubt " + status.inDoubt() + " dropped "
-                                    + status.dropped()));
-            lanes.put(peer.id().toString(), each);
-        }
-        return lanes;
     }
 }

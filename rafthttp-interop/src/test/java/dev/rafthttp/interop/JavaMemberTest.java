@@ -2,42 +2,41 @@ package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.interop.follower.EmbeddedFollower;
+import dev.rafthttp.interop.follower.Founders;
+import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A member in Java among etcd's, over plain HTTP. */
-class JavaMemberTest extends JavaMemberInterop {
+class JavaMemberTest extends JavaMemberInterop<EmbeddedFollower> {
     @Override
     Optional<PeerTls> tls(String name) {
         return Optional.empty();
     }
 
-    @Test
-    void shouldBeCountedAsAVoterWhenEitherEtcdMemberIsDown() throws Exception {
-        assertThat(voters()).contains(java.id().toString()).hasSize(3);
-        put(a, "all-up", 300, 64);
-        put(b, "large", 3, 1_000_000);
-
-        EtcdMember leader = leader();
-        EtcdMember follower = leader == a ? b : a;
-        outlive(follower, leader, "follower-down");
-        assertThat(leader()).as("the leader, whose follower was killed").isSameAs(leader);
-
-        outlive(leader, follower, "leader-down");
-        outlive(leader() == a ? b : a, leader(), "other-down");
-
-        assertNoComplaint();
-        System.out.printf(
-                "Java member %s: %d entries committed, %d acknowledged, %d puts decoded; %s%n",
-                java.id(), java.committed(), java.acknowledged(), java.puts().size(), lanes());
-        assertThat(java.removals()).isEmpty();
+    @Override
+    EmbeddedFollower javaMember(String name, Founders founders) {
+        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), filesOf(name));
     }
 
     @Test
-    void shouldNotHoldTheClusterAtVersion30() throws Exception {
+    void shouldBeCountedAsAVoterWhenEitherEtcdMemberIsDown() {
+        assertThat(voters()).contains(java.id().toString()).hasSize(3);
+        put(a, "all-up", 300, 64);
+        put(b, "large", 3, 1_000_000);
+        // A member whose version etcd cannot read would hold it at 3.0.
         awaitClusterVersion(release.clusterVersion());
 
+        EtcdMember first = leader();
+        outlive(other(first), first, "follower-down");
+        EtcdMember second = leader();
+        outlive(second, other(second), "leader-down");
+        EtcdMember third = leader();
+        outlive(other(third), third, "other-down");
+
         assertNoComplaint();
+        assertThat(java.removals()).isEmpty();
     }
 }

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.interop.follower.EmbeddedFollower;
+import dev.rafthttp.interop.follower.Founders;
+import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.nio.file.Files;
 import java.util.Optional;
@@ -13,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** A member in Java among etcd's, each of which shows a certificate and asks for the others'. */
-class JavaMemberTlsTest extends JavaMemberInterop {
+class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
     /**
      * A connection that etcd refused, or that ended during its handshake. A handshake that took too long may be the fault of a busy
      * machine: etcd waits 10 s for it since 3.5.33, 3.6.14 and 3.7.1.
@@ -27,6 +30,11 @@ class JavaMemberTlsTest extends JavaMemberInterop {
         return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1"));
     }
 
+    @Override
+    EmbeddedFollower javaMember(String name, Founders founders) {
+        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), filesOf(name));
+    }
+
     @Test
     void shouldBeCountedAsAVoterWhenAllVerifyEachOther() throws Exception {
         assertThat(voters()).contains(java.id().toString()).hasSize(3);
@@ -35,8 +43,7 @@ class JavaMemberTlsTest extends JavaMemberInterop {
         assertDecodedWhatWasPut();
 
         EtcdMember leader = leader();
-        EtcdMember follower = leader == a ? b : a;
-        outlive(follower, leader, "follower-down");
+        outlive(other(leader), leader, "follower-down");
 
         assertNoComplaint();
         for (EtcdMember member : new EtcdMember[] {a, b}) {
@@ -48,9 +55,6 @@ class JavaMemberTlsTest extends JavaMemberInterop {
             assertThat(peer.lanes().get(Lane.MESSAGE).attached()).isTrue();
             assertThat(peer.probe().filter(ProbeStatus::healthy)).isPresent();
         }));
-        System.out.printf(
-                "Java member %s over TLS: %d entries committed, %d acknowledged, %d puts decoded; %s%n",
-                java.id(), java.committed(), java.acknowledged(), java.puts().size(), lanes());
         assertThat(java.removals()).isEmpty();
     }
 }

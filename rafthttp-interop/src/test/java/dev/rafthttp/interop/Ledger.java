@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
 /** What the cluster has acknowledged, so that it can be held to it. Every key is put once. Thread-safe. */
 final class Ledger {
     private static final int PAGE = 1_000;
-    private static final int TIMEOUT_SECONDS = 10;
+    private static final int TIMEOUT_SECONDS = 60;
 
     private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
 

@@ -103,32 +103,40 @@ final class Load implements AutoCloseable {
     }
 
     private void write(KV kv) {
-        while (!stopped) {
-            long number = next.getAndIncrement();
-            if (number >= limit) {
-                return;
-            }
-            String key = "%s/%08d".formatted(prefix, number);
-            String value = number + padding;
-            try {
-                kv.put(bytes(key), bytes(value)).get(putTimeout.toMillis(), TimeUnit.MILLISECONDS);
-                ledger.acknowledged(key, value);
-                acknowledged.incrementAndGet();
+        boolean mustAllBePut = limit < Long.MAX_VALUE;
+        try {
+            for (long number = next.getAndIncrement(); number < limit && !stopped; number = next.getAndIncrement()) {
+                // On a busy machine a leader may lose its office, and with it what it was about to commit.
+                while (!put(kv, number) && mustAllBePut) {
+                    TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+                }
                 TimeUnit.MILLISECONDS.sleep(pause.toMillis());
-            } catch (ExecutionException | TimeoutException notAcknowledged) {
-                refused.incrementAndGet();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return;
             }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
+    }
+
+    /** Puts one key; whether that was acknowledged. */
+    private boolean put(KV kv, long number) throws InterruptedException {
+        String key = "%s/%08d".formatted(prefix, number);
+        String value = number + padding;
+        try {
+            kv.put(bytes(key), bytes(value)).get(putTimeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException notAcknowledged) {
+            refused.incrementAndGet();
+            return false;
+        }
+        ledger.acknowledged(key, value);
+        acknowledged.incrementAndGet();
+        return true;
     }
 
     private void finish() {
         threads.shutdown();
         try {
             for (Future<?> writer : writers) {
-                writer.get(2, TimeUnit.MINUTES);
+                writer.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
             }
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException("a writer failed", e);

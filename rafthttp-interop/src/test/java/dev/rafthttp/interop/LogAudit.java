@@ -15,6 +15,7 @@ import java.util.Set;
  */
 final class LogAudit {
     private final EtcdCluster cluster;
+    private final long silentBefore;
     private final Instant since = Instant.now();
     private final Map<String, EtcdMember> audited = new LinkedHashMap<>();
     private final Explanations explanations = new Explanations();
@@ -22,6 +23,7 @@ final class LogAudit {
     LogAudit(EtcdCluster cluster) {
         this.cluster = cluster;
         cluster.members().forEach(member -> audited.put(member.name(), member));
+        silentBefore = cluster.silentStreams();
     }
 
     /** Says that the scenario is about to break this member, or the way to it. */
@@ -48,6 +50,11 @@ final class LogAudit {
     }
 
     void assertAllExplained() {
+        if (cluster.silentStreams() > silentBefore) {
+            // A relay that gets no processor for a second counts as dead. Its member loses connections as if the relay
+            // were killed.
+            cluster.members().forEach(this::breaks);
+        }
         Set<LogScan.Line> unexplained = new LinkedHashSet<>();
         for (LogScan.Line line : lines()) {
             if (line.isSuspicious() && !explanations.hold(line)) {

@@ -30,7 +30,7 @@ final class LogScan {
         }
 
         private boolean isNoise() {
-            return caller.startsWith("raft/") && level.equals("info")
+            return OF_RAFT.matcher(text).find() && level.equals("info")
                     || NOISE.matcher(message).find();
         }
 
@@ -51,12 +51,24 @@ final class LogScan {
      * What a slow disk or a busy machine makes a healthy member say; and what etcd warns of that is good news: every stream
      * that a peer has dialled.
      */
-    private static final Pattern NOISE = Pattern.compile("took too long|overloaded likely from slow disk"
+    private static final Pattern NOISE = Pattern.compile("(took|taking) too long|overloaded likely from slow disk"
+            + "|^slow fdatasync"
             + "|^established TCP streaming connection"
             // Told every 30 s, of what may have been in an earlier scenario.
-            + "|^prober detected unhealthy status"
+            + "|^prober detected unhealthy status|^prober found high clock drift"
             + "|timed out waiting for read index response|ignored out-of-date read index response"
-            + "|simple token is not cryptographically signed");
+            + "|^timed out sending read state|^cannot fetch hash from slow remote peer"
+            // Of Raft, when a member or the two others got no processor for a second.
+            + "|A tick missed to fire|stepped down to follower since quorum is not active"
+            + "|cannot campaign at term [0-9]+ since there are still pending configuration changes"
+            // Of leases and watches, when a leader changes or a client leaves.
+            + "|current member isn't a leader|^failed to (send|receive) .* gRPC stream"
+            + "|simple token is not cryptographically signed"
+            // 3.6 and newer: a client's request that took more than 300 ms; one port for gRPC and HTTP.
+            + "|^request stats$|^Running http and grpc server on single port");
+
+    /** Up to 3.5 the source file says it, and later the name of the logger. */
+    private static final Pattern OF_RAFT = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
 
     private LogScan() {}
 

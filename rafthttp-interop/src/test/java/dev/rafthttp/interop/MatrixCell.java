@@ -166,8 +166,7 @@ final class MatrixCell {
             step("a relay is killed, and starts again");
 
             EtcdMember next = cluster.followers().get(0);
-            cluster.etcdctl(cluster.leader()).run("move-leader", cluster.idOf(next));
-            assertThat(cluster.leader().name()).isEqualTo(next.name());
+            cluster.handOverTo(next);
             InteropTest.awaitPuts(load, 200);
             step("the leader hands over to another member (`move-leader`)");
         }

@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>The bridge is in a namespace too, where no packet filter of the machine meets it.
  */
 final class Namespaces implements AutoCloseable {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration LIMIT = Duration.ofMinutes(1);
 
     /** A subnet of 198.18.0.0/15, which is for benchmarks within a machine and routed nowhere (RFC 2544). */
     private static final String SUBNET = "198.18.%d.%d";

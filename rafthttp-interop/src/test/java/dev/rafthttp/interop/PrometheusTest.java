@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
 import dev.rafthttp.fixture.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
@@ -50,13 +51,14 @@ class PrometheusTest {
 
     private ChildProcess sidecar(String id, URI node) {
         List<String> options = List.of(
+                "sidecar",
                 "--member-id=" + id,
                 "--cluster-id=1",
                 "--peer=a=" + peerA,
                 "--peer=b=" + peerB,
                 "--listen-node=" + node,
                 "--state-dir=" + Folders.made(folder.resolve("sidecar-" + id)));
-        return new ChildProcess(Executables.command("sidecar", options), folder.resolve("sidecar-" + id + ".log"));
+        return new ChildProcess(ForkedMain.command(options), folder.resolve("sidecar-" + id + ".log"));
     }
 
     /** Whether an alert fires for one member about another. */

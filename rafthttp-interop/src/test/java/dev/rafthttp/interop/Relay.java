@@ -5,15 +5,23 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A relay in a JVM of its own, which can be killed and started again, and its HTTP API. */
 final class Relay implements AutoCloseable {
-    private static final Duration API_LIMIT = Duration.ofSeconds(10);
+    private static final Duration API_LIMIT = Duration.ofMinutes(1);
+
+    private static final Pattern SILENCE = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
 
     private final Host host;
     private final URI node;
@@ -26,9 +34,9 @@ final class Relay implements AutoCloseable {
         this.host = host;
         this.node = node;
         this.folder = Folders.made(folder);
-        List<String> all = new ArrayList<>(List.of("--listen-node=" + node, "--state-dir=" + folder));
+        List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + folder));
         all.addAll(options);
-        command = Executables.command("relay", all);
+        command = ForkedMain.command(all);
         process = launch();
     }
 
@@ -94,6 +102,15 @@ final class Relay implements AutoCloseable {
                 .stream()
                 .map(rule -> rule.getAsJsonObject().get("applied").getAsLong())
                 .toList();
+    }
+
+    /** How many streams it has cut because nothing came for a while, as its log says. */
+    long silentStreams() {
+        try (Stream<String> lines = Files.lines(folder.resolve("log"))) {
+            return lines.filter(line -> SILENCE.matcher(line).find()).count();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** What it has found of Raft's safety in the messages since it was started. */

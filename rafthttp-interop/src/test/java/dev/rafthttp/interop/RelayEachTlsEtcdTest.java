@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import org.junit.jupiter.api.BeforeAll;
 
 /**
- * A relay beside each member, with TLS from etcd to relay, from relay to relay, and from relay to etcd. The scenarios
- * are those of {@link OneRelayTlsEtcdTest}.
+ * A relay beside each member, with TLS from etcd to relay, from relay to relay, and from relay to etcd. Only the scenarios in which
+ * connections are made or carry much are repeated with TLS: to the others it makes no difference.
  */
 class RelayEachTlsEtcdTest extends CoreInterop {
     RelayEachTlsEtcdTest() {

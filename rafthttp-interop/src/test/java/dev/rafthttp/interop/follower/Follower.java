@@ -1,9 +1,13 @@
 package dev.rafthttp.interop.follower;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -14,10 +18,12 @@ final class Follower {
     private final long id;
     private final Consumer<Entry> committed;
     private final RaftLog log = new RaftLog();
+    private final Set<MessageType> taken = EnumSet.noneOf(MessageType.class);
     private long term;
     private long vote;
     private long leader;
     private int acknowledged;
+    private long readIndex;
 
     /** @param committed told of every entry that is committed, in order */
     Follower(long id, Consumer<Entry> committed) {
@@ -27,6 +33,7 @@ final class Follower {
 
     /** Takes a message; the answer to it, if it has one. */
     synchronized Optional<Message> step(Message m) {
+        taken.add(m.getType());
         boolean isCandidacy = m.getType() == MessageType.MsgVote || m.getType() == MessageType.MsgPreVote;
         if (m.getTerm() > term && m.getType() != MessageType.MsgPreVote) {
             term = m.getTerm();
@@ -42,6 +49,11 @@ final class Follower {
             case MsgApp -> Optional.of(append(m));
             case MsgHeartbeat -> Optional.of(heartbeat(m));
             case MsgVote, MsgPreVote -> Optional.of(vote(m));
+            case MsgSnap -> Optional.of(restore(m));
+            case MsgReadIndexResp -> {
+                readIndex = m.getIndex();
+                yield Optional.empty();
+            }
             default -> Optional.empty();
         };
     }
@@ -76,6 +88,12 @@ final class Follower {
         return answer.setIndex(matched).build();
     }
 
+    private Message restore(Message m) {
+        SnapshotMetadata snapshot = m.getSnapshot().getMetadata();
+        log.restore(snapshot.getIndex(), snapshot.getTerm());
+        return answer(m, MessageType.MsgAppResp).setIndex(log.committed()).build();
+    }
+
     private Message heartbeat(Message m) {
         // The leader sends no commit index beyond what this member has acknowledged.
         commit(m.getCommit());
@@ -103,6 +121,25 @@ final class Follower {
 
     private Message.Builder answer(Message m, MessageType type) {
         return Message.newBuilder().setType(type).setFrom(id).setTo(m.getFrom()).setTerm(term);
+    }
+
+    /** A request of this member to the leader, with what it is about. Such requests have no term. */
+    synchronized Message toLeader(MessageType type, ByteString data) {
+        return Message.newBuilder()
+                .setType(type)
+                .setFrom(id)
+                .setTo(leader)
+                .addEntries(Entry.newBuilder().setData(data))
+                .build();
+    }
+
+    /** The index in the last answer to a MsgReadIndex; 0 before the first. */
+    synchronized long readIndex() {
+        return readIndex;
+    }
+
+    synchronized Set<MessageType> taken() {
+        return Set.copyOf(taken);
     }
 
     /** Who leads, as far as it knows; 0 if nobody. */

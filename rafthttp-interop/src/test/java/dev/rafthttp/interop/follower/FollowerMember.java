@@ -2,116 +2,64 @@ package dev.rafthttp.interop.follower;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.TransportConfig;
-import dev.rafthttp.TransportStatus;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.ClusterIdentity;
-import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsFilesException;
-import dev.rafthttp.tls.TlsMaterial;
-import dev.rafthttp.transport.JettyRaftTransport;
-import java.io.UncheckedIOException;
-import java.net.URI;
-import java.time.Duration;
-import java.util.LinkedHashMap;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.component.LifeCycle;
-import org.eclipse.jetty.util.ssl.SslContextFactory;
 
-/**
- * A follower in the place of an etcd member: its transport, in etcd's dialect, mounted on a server of its own.
- */
-public final class FollowerMember implements RaftCallback, AutoCloseable {
-    /**
-     * etcd listens before it answers; on a busy machine more than a second before. A dial that is given up meanwhile is in
-     * etcd's log as a broken stream or a rejected connection, and tests look for those.
-     */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
+/** A follower in the place of an etcd member. Subclasses carry its messages. */
+public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final Follower follower;
     private final PutStore store = new PutStore();
-    private final JettyRaftTransport transport;
-    private final Server server = new Server();
     private final Queue<RemovedMemberException> removals = new ConcurrentLinkedQueue<>();
     private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
 
-    /**
-     * Makes it; nothing runs before {@link #start}.
-     *
-     * @param initialCluster the peer URL of each member, by its name, as etcd's {@code --initial-cluster} has them
-     * @param version the etcd version to pass for
-     * @param tls the files of peer TLS, if the URLs are https; empty: none
-     */
-    public FollowerMember(
-            String name, Map<String, URI> initialCluster, String token, ServerVersion version, Optional<PeerTls> tls) {
-        Map<String, MemberId> ids = new LinkedHashMap<>();
-        initialCluster.forEach((member, url) -> ids.put(member, ClusterIdentity.memberId(List.of(url), token)));
-        ClusterId cluster = ClusterIdentity.clusterId(ids.values());
-        URI url = initialCluster.get(name);
-        id = ids.get(name);
+    FollowerMember(MemberId id) {
+        this.id = id;
         follower = new Follower(id.value(), store::apply);
-        TransportConfig.Builder config = TransportConfig.builder(id, cluster)
-                .peerUrls(List.of(url))
-                .serverVersion(version)
-                .dialTimeout(PATIENCE)
-                .peerDialect(Dialect.ETCD);
-        tls.ifPresent(config::tls);
-        transport = JettyRaftTransport.builder(config.build(), this).build();
-        initialCluster.forEach((member, peerUrl) -> {
-            if (!member.equals(name)) {
-                transport.addPeer(ids.get(member), List.of(peerUrl));
-            }
-        });
-        ServerConnector connector = tls.map(files -> new ServerConnector(server, context(files)))
-                .orElseGet(() -> new ServerConnector(server));
-        connector.setHost(url.getHost());
-        connector.setPort(url.getPort());
-        server.addConnector(connector);
-        server.setHandler(servlets());
     }
 
-    /** A server that is not the transport's has TLS of its own. */
-    private static SslContextFactory.Server context(PeerTls files) {
-        SslContextFactory.Server context = new SslContextFactory.Server();
-        try {
-            context.setSslContext(TlsMaterial.load(files).newContext());
-        } catch (TlsFilesException e) {
-            throw new UncheckedIOException(e);
-        }
-        context.setNeedClientAuth(files.clientCertAuth());
-        return context;
-    }
+    /** Begins to take messages. When this returns, its peers can reach it. */
+    public abstract void start();
 
-    private ServletContextHandler servlets() {
-        ServletContextHandler context = new ServletContextHandler("/");
-        transport.mountOn(context);
-        return context;
-    }
+    /** Sends a message to the member in its {@code to} field, or drops it. */
+    abstract void send(Message message);
 
-    public void start() {
-        transport.start();
-        LifeCycle.start(server);
-    }
+    /** Takes the database that came with a snapshot, before the follower takes the snapshot. */
+    abstract void takeDatabase(Message snapshot);
 
     public MemberId id() {
         return id;
     }
 
-    /** The keys and values of all puts that are committed, as far as this member knows. */
+    /** Asks the leader to put a key, as a member does for its clients. */
+    public void propose(String key, String value) {
+        send(follower.toLeader(MessageType.MsgProp, PutStore.put(key, value)));
+    }
+
+    /** Asks the leader up to which index a read must be applied. {@link #readIndex} has the answer. */
+    public void askForReadIndex() {
+        send(follower.toLeader(MessageType.MsgReadIndex, PutStore.put("read", "1")));
+    }
+
+    /** The last answer to {@link #askForReadIndex}; 0 before the first. */
+    public long readIndex() {
+        return follower.readIndex();
+    }
+
+    /** The types of all messages that it has taken. */
+    public Set<MessageType> taken() {
+        return follower.taken();
+    }
+
+    /** The keys and values of all puts that are committed, as far as this member knows, since the last snapshot. */
     public Map<String, String> puts() {
         return store.puts();
     }
@@ -141,14 +89,14 @@ public final class FollowerMember implements RaftCallback, AutoCloseable {
         return List.copyOf(failures);
     }
 
-    public TransportStatus status() {
-        return transport.status();
-    }
-
     @Override
     public CompletionStage<Void> process(Message message) {
         try {
-            follower.step(message).ifPresent(transport::send);
+            if (message.getType() == MessageType.MsgSnap) {
+                takeDatabase(message);
+                store.clear();
+            }
+            follower.step(message).ifPresent(this::send);
         } catch (RuntimeException e) {
             failures.add(e);
             throw e;
@@ -179,12 +127,9 @@ public final class FollowerMember implements RaftCallback, AutoCloseable {
     /** What it knows, for a test that fails. */
     @Override
     public String toString() {
-        return follower + ", " + transport.status();
+        return follower.toString();
     }
 
     @Override
-    public void close() {
-        transport.close();
-        LifeCycle.stop(server);
-    }
+    public abstract void close();
 }

@@ -10,12 +10,34 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The keys that committed entries put: as much of etcd's state machine as tells whether entries arrived whole. Any thread. */
 final class PutStore {
-    // WIRE: InternalRaftRequest{put = 4}, PutRequest{key = 1, value = 2}.
+    // WIRE: InternalRaftRequest{ID = 1, put = 4}, PutRequest{key = 1, value = 2}.
+    private static final int ID = 1;
     private static final int PUT = 4;
     private static final int KEY = 1;
     private static final int VALUE = 2;
 
     private final Map<String, String> puts = new ConcurrentHashMap<>();
+
+    /** What an entry has that puts a key. */
+    static ByteString put(String key, String value) {
+        ByteString put = fields(KEY, ByteString.copyFromUtf8(key))
+                .addField(VALUE, bytes(ByteString.copyFromUtf8(value)))
+                .build()
+                .toByteString();
+        // The member that answers a client finds it by the ID. Without any, etcd looks for one in a header.
+        return fields(PUT, put)
+                .addField(ID, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                .build()
+                .toByteString();
+    }
+
+    private static UnknownFieldSet.Builder fields(int number, ByteString value) {
+        return UnknownFieldSet.newBuilder().addField(number, bytes(value));
+    }
+
+    private static UnknownFieldSet.Field bytes(ByteString value) {
+        return UnknownFieldSet.Field.newBuilder().addLengthDelimited(value).build();
+    }
 
     void apply(Entry entry) {
         if (entry.getType() != EntryType.EntryNormal || entry.getData().isEmpty()) {
@@ -39,6 +61,10 @@ final class PutStore {
                 .map(ByteString::toStringUtf8)
                 .findFirst()
                 .orElse("");
+    }
+
+    void clear() {
+        puts.clear();
     }
 
     Map<String, String> puts() {

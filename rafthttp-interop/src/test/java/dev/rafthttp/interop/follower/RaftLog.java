@@ -4,13 +4,18 @@ import dev.rafthttp.raftpb.Entry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The entries of a follower, in memory, from index 1 on, and how far they are committed. Belongs to its follower. */
+/** The entries of a follower since its last snapshot, in memory, and how far they are committed. Belongs to its follower. */
 final class RaftLog {
     private final List<Entry> entries = new ArrayList<>();
     private long committed;
 
+    /** The last entry that the snapshot stands for; 0 without a snapshot. */
+    private long snapshotIndex;
+
+    private long snapshotTerm;
+
     long lastIndex() {
-        return entries.size();
+        return snapshotIndex + entries.size();
     }
 
     long committed() {
@@ -19,9 +24,26 @@ final class RaftLog {
 
     /** The term of an entry; 0 for the one before the first, and for those there are not. */
     long termAt(long index) {
-        return index < 1 || index > lastIndex()
+        if (index == snapshotIndex) {
+            return snapshotTerm;
+        }
+        return index < snapshotIndex || index > lastIndex()
                 ? 0
-                : entries.get((int) index - 1).getTerm();
+                : entries.get(position(index)).getTerm();
+    }
+
+    private int position(long index) {
+        return Math.toIntExact(index - snapshotIndex - 1);
+    }
+
+    /** Takes a snapshot in place of all entries, unless it is older than what is committed. */
+    void restore(long index, long term) {
+        if (index > committed) {
+            entries.clear();
+            snapshotIndex = index;
+            snapshotTerm = term;
+            committed = index;
+        }
     }
 
     boolean has(long index, long term) {
@@ -49,7 +71,7 @@ final class RaftLog {
                 throw new IllegalStateException("entry " + index + " of term " + entry.getTerm() + " after "
                         + lastIndex() + ", of which " + committed + " are committed");
             }
-            entries.subList((int) index - 1, entries.size()).clear();
+            entries.subList(position(index), entries.size()).clear();
             entries.add(entry);
         }
     }
@@ -60,7 +82,7 @@ final class RaftLog {
         if (until <= committed) {
             return List.of();
         }
-        List<Entry> added = List.copyOf(entries.subList((int) committed, (int) until));
+        List<Entry> added = List.copyOf(entries.subList(position(committed + 1), position(until + 1)));
         committed = until;
         return added;
     }

@@ -1,0 +1,97 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What members send each other in large pieces: values and snapshots. Relays, if there are any, account for every message.
+ */
+abstract class LargeInterop extends InteropTest {
+    /** More than the 5,000 entries that a leader keeps for a follower that is behind. */
+    private static final int MORE_THAN_A_LEADER_KEEPS = 6_000;
+
+    LargeInterop(Wiring.Form form) {
+        super(form);
+    }
+
+    @Test
+    @Order(20)
+    void shouldStoreAMegabyteWhenOneValueIsThatLarge() {
+        for (EtcdMember member : cluster.members()) {
+            Load.put(cluster, List.of(member), ledger, "megabyte/" + member.name(), 1, 1 << 20);
+        }
+    }
+
+    /** Before any other snapshot is sent: etcd does not shorten its log for 30 seconds after one. */
+    @Test
+    @Order(48)
+    void shouldCatchUpWhenAFollowerNeedsASnapshot() {
+        EtcdMember follower = cluster.followers().get(0);
+        List<EtcdMember> others = new ArrayList<>(cluster.members());
+        others.remove(follower);
+        audit.breaks(follower);
+        // While it restores the snapshot it knows no peers.
+        audit.expects("failed to find remote peer in cluster");
+        follower.process().kill();
+        Load.put(cluster, others, ledger, "snapshot", MORE_THAN_A_LEADER_KEEPS, 1_000);
+
+        follower.restart();
+
+        cluster.awaitHealthy();
+        cluster.assertSameHash();
+        assertThat(audit.lines())
+                .as("the leader sends a snapshot")
+                .anyMatch(line -> line.message().equals("sent database snapshot to writer"))
+                .as("the follower applies it")
+                .anyMatch(line ->
+                        line.member().equals(follower.name()) && line.message().equals("applied snapshot"));
+    }
+
+    @AfterEach
+    void holdTheRelaysToTheirAccounts() {
+        if (hasFailed()) {
+            return;
+        }
+        whenAtRest(status -> {
+            assertThat(status.undecodable())
+                    .as("decode errors and corrupt streams")
+                    .isZero();
+            assertThat(status.flows()).allSatisfy(LargeInterop::assertBalanced);
+        });
+        assertThat(cluster.wiring().relays())
+                .filteredOn(relay -> relay.process().isAlive())
+                .extracting(Relay::safety)
+                .allSatisfy(safety -> {
+                    assertThat(safety.get("messages").getAsLong()).isPositive();
+                    assertThat(safety.get("violations").getAsJsonArray()).isEmpty();
+                });
+    }
+
+    static void assertBalanced(String flow, RelayStatus.Flow counts) {
+        assertThat(counts.out() + counts.dropped()).as(flow).isEqualTo(counts.in());
+    }
+
+    /** Between two heartbeats no message is on its way. */
+    final void whenAtRest(Consumer<RelayStatus> holds) {
+        await("the relays' accounts to balance")
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(30))
+                .untilAsserted(() -> assertThat(relayStatuses()).allSatisfy(holds));
+    }
+
+    /** Of the relays that run; empty if the members are wired directly. */
+    final List<RelayStatus> relayStatuses() {
+        return cluster.wiring().relays().stream()
+                .filter(relay -> relay.process().isAlive())
+                .map(relay -> RelayStatus.of(relay.status()))
+                .toList();
+    }
+}

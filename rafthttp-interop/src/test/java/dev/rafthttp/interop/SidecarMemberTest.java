@@ -1,0 +1,117 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
+import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.interop.follower.Founders;
+import dev.rafthttp.interop.follower.SidecarFollower;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A member behind a sidecar among etcd's. The sidecar speaks etcd's dialect, and its node follows and votes. */
+class SidecarMemberTest extends JavaMemberInterop<SidecarFollower> {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    /** Together more entries than the 5,000 that a leader keeps for a follower that is behind. */
+    private static final int PORTIONS = 6;
+
+    private static final int PORTION = 1_000;
+
+    private final URI node = FreeUrls.next();
+    private final List<ChildProcess> sidecars = new ArrayList<>();
+    private List<String> command = List.of();
+
+    @Override
+    Optional<PeerTls> tls(String name) {
+        return Optional.empty();
+    }
+
+    /** The leader then forgets old entries soon. */
+    @Override
+    List<String> etcdOptions() {
+        return List.of("--snapshot-count=100");
+    }
+
+    @Override
+    SidecarFollower javaMember(String name, Founders founders) {
+        List<String> options = new ArrayList<>(List.of(
+                "sidecar",
+                "--name=" + name,
+                "--peer-dialect=etcd",
+                "--server-version=" + release.version(),
+                "--listen-node=" + node,
+                "--state-dir=" + folder.resolve("sidecar-state"),
+                "--snapshot-dir=" + folder.resolve("sidecar-snapshots")));
+        options.addAll(founders.options());
+        command = ForkedMain.command(options);
+        startSidecar();
+        return new SidecarFollower(name, founders, node, database());
+    }
+
+    private Path database() {
+        return folder.resolve("received.db");
+    }
+
+    private void startSidecar() {
+        sidecars.add(new ChildProcess(command, folder.resolve("sidecar.log")));
+    }
+
+    @AfterEach
+    void closeSidecars() {
+        Closing.all(sidecars);
+    }
+
+    @Test
+    void shouldVoteAndAcknowledgeWhenItsSidecarWasAwayUntilItNeededASnapshot() {
+        assertThat(voters()).contains(java.id().toString()).hasSize(3);
+        put(a, "all-up", 300, 64);
+        put(b, "large", 3, 1_000_000);
+        assertDecodedWhatWasPut();
+        propose("proposed", "by the member behind the sidecar");
+        assertDecodedWhatWasPut();
+        askForReadIndex();
+        awaitClusterVersion(release.clusterVersion());
+
+        sidecars.get(0).kill();
+        EtcdMember leader = leader();
+        for (int i = 0; i < PORTIONS; i++) {
+            put(leader, "away-" + i, PORTION, 16);
+        }
+        startSidecar();
+        await("a snapshot").atMost(PATIENCE).until(() -> java.taken().contains(MessageType.MsgSnap));
+        assertThat(revisionOf(database())).isEqualTo(revision(leader));
+        forgetPuts();
+
+        EtcdMember killed = leader();
+        outlive(killed, other(killed), "leader-down");
+
+        assertThat(java.taken())
+                .contains(MessageType.MsgApp, MessageType.MsgHeartbeat, MessageType.MsgVote)
+                .contains(MessageType.MsgSnap, MessageType.MsgReadIndexResp);
+        assertThat(java.failures()).isEmpty();
+        assertThat(java.removals()).isEmpty();
+        Explanations ofTheBreak = new Explanations();
+        ofTheBreak.breaks("c", java.id().toString());
+        assertThat(complaints()).allMatch(ofTheBreak::hold);
+    }
+
+    /** The revision of a database, which etcd's own tool reads whole. */
+    private long revisionOf(Path database) {
+        JsonObject status = JsonParser.parseString(Commands.run(
+                        PATIENCE, release.restorer(), "snapshot", "status", database.toString(), "--write-out=json"))
+                .getAsJsonObject();
+        return status.get("revision").getAsLong();
+    }
+}

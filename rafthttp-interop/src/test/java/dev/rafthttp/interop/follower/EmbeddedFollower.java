@@ -1,0 +1,111 @@
+package dev.rafthttp.interop.follower;
+
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.TransportStatus;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsFilesException;
+import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+
+/** A follower with a transport of its own, in etcd's dialect, mounted on a server of its own. */
+public final class EmbeddedFollower extends FollowerMember {
+    /**
+     * etcd listens before it answers; on a busy machine more than a second before. A dial that is given up meanwhile is in
+     * etcd's log as a broken stream or a rejected connection, and tests look for those.
+     */
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    private final JettyRaftTransport transport;
+    private final Server server = new Server();
+
+    /**
+     * Makes it; nothing runs before {@link #start}.
+     *
+     * @param version the etcd version to pass for
+     * @param tls the files of peer TLS, if the URLs are https; empty: none
+     */
+    public EmbeddedFollower(String name, Founders founders, ServerVersion version, Optional<PeerTls> tls) {
+        super(founders.id(name));
+        URI url = founders.url(name);
+        TransportConfig.Builder config = TransportConfig.builder(id(), founders.cluster())
+                .peerUrls(List.of(url))
+                .serverVersion(version)
+                .dialTimeout(PATIENCE)
+                .peerDialect(Dialect.ETCD);
+        tls.ifPresent(config::tls);
+        transport = JettyRaftTransport.builder(config.build(), this).build();
+        founders.urls().forEach((member, peerUrl) -> {
+            if (!member.equals(name)) {
+                transport.addPeer(founders.id(member), List.of(peerUrl));
+            }
+        });
+        ServerConnector connector = tls.map(files -> new ServerConnector(server, context(files)))
+                .orElseGet(() -> new ServerConnector(server));
+        connector.setHost(url.getHost());
+        connector.setPort(url.getPort());
+        server.addConnector(connector);
+        server.setHandler(servlets());
+    }
+
+    /** A server that is not the transport's has TLS of its own. */
+    private static SslContextFactory.Server context(PeerTls files) {
+        SslContextFactory.Server context = new SslContextFactory.Server();
+        try {
+            context.setSslContext(TlsMaterial.load(files).newContext());
+        } catch (TlsFilesException e) {
+            throw new UncheckedIOException(e);
+        }
+        context.setNeedClientAuth(files.clientCertAuth());
+        return context;
+    }
+
+    private ServletContextHandler servlets() {
+        ServletContextHandler context = new ServletContextHandler("/");
+        transport.mountOn(context);
+        return context;
+    }
+
+    @Override
+    public void start() {
+        transport.start();
+        LifeCycle.start(server);
+    }
+
+    public TransportStatus status() {
+        return transport.status();
+    }
+
+    @Override
+    void send(Message message) {
+        transport.send(message);
+    }
+
+    @Override
+    void takeDatabase(Message snapshot) {
+        throw new IllegalStateException("tests leave it no need of a snapshot");
+    }
+
+    @Override
+    public String toString() {
+        return super.toString() + ", " + transport.status();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+        LifeCycle.stop(server);
+    }
+}

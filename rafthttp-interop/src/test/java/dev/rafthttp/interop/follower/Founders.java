@@ -1,0 +1,39 @@
+package dev.rafthttp.interop.follower;
+
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.ClusterIdentity;
+import dev.rafthttp.member.MemberId;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * The members that found a cluster.
+ *
+ * @param urls the peer URL of each, by its name
+ */
+public record Founders(Map<String, URI> urls, String token) {
+
+    public URI url(String name) {
+        return Objects.requireNonNull(urls.get(name), name);
+    }
+
+    public MemberId id(String name) {
+        return ClusterIdentity.memberId(List.of(url(name)), token);
+    }
+
+    public ClusterId cluster() {
+        return ClusterIdentity.clusterId(urls.keySet().stream().map(this::id).toList());
+    }
+
+    /** The options that name them to etcd and to a sidecar. */
+    public List<String> options() {
+        return List.of(
+                urls.entrySet().stream()
+                        .map(each -> each.getKey() + "=" + each.getValue())
+                        .collect(Collectors.joining(",", "--initial-cluster=", "")),
+                "--initial-cluster-token=" + token);
+    }
+}

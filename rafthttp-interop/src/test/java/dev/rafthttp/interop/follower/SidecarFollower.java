@@ -1,0 +1,70 @@
+package dev.rafthttp.interop.follower;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+
+/** A follower behind a sidecar, which is another process. */
+public final class SidecarFollower extends FollowerMember {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    private final SidecarClient client;
+    private final Path database;
+
+    /**
+     * Makes it; nothing runs before {@link #start}.
+     *
+     * @param sidecar the address at which the sidecar listens for its node
+     * @param database the file for the database of the newest snapshot
+     */
+    public SidecarFollower(String name, Founders founders, URI sidecar, Path database) {
+        super(founders.id(name));
+        this.database = database;
+        client = SidecarClient.builder(sidecar, id(), founders.cluster(), this).build();
+    }
+
+    @Override
+    public void start() {
+        client.start();
+        await("a connection to " + client).atMost(PATIENCE).until(client::isConnected);
+    }
+
+    @Override
+    void send(Message message) {
+        client.send(message);
+    }
+
+    @Override
+    void takeDatabase(Message snapshot) {
+        SnapshotMetadata of = snapshot.getSnapshot().getMetadata();
+        try (InputStream arrived = client.readSnapshot(of.getTerm(), of.getIndex())) {
+            Files.copy(arrived, database, StandardCopyOption.REPLACE_EXISTING);
+            client.deleteSnapshot(of.getTerm(), of.getIndex());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while reading a snapshot", e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return super.toString() + ", " + client;
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}
