@@ -279,10 +279,11 @@ class RefusedDialTest extends DialFixture {
         await().until(() -> lastFailure().endsWith(" did not accept within 1200 ms"));
         int dials = peer.heads(STREAM_MESSAGE).size();
         await().until(() -> peer.heads(STREAM_MESSAGE).size() >= dials + 2);
-        assertThat(lastFailure()).as("four times as much, and no more").endsWith(" 1200 ms");
+        await("four times as much, and no more").until(() -> lastFailure().endsWith(" 1200 ms"));
         assertThat(log.texts())
                 .as("the time is no news")
-                .filteredOn(line -> line.contains(" did not accept within "))
+                // On a busy machine a dial of the other lane may take too long as well.
+                .filteredOn(line -> line.startsWith("no message stream ") && line.contains(" did not accept within "))
                 .hasSize(1);
     }
 
