@@ -36,15 +36,22 @@ final class PeerStreams implements StreamControl {
     public void dial(MemberId id, StreamType type) {
         PeerConnections connections = peers.connections(id);
         Optional<StreamDialer> dialer = connections == null ? Optional.empty() : connections.dialer(type);
-        if (dialer.isPresent() && peers.isRunning()) {
-            Handover.give(dialer.get()::dial, environment.executor());
-        } else {
+        if (dialer.isEmpty() || !peers.isRunning()) {
             environment
                     .coupler()
                     .refused(
                             id,
                             type,
                             new PeerUnreachableException("member " + id + " is not a peer that can be dialled"));
+            return;
+        }
+        try {
+            Handover.give(dialer.get()::dial, environment.executor());
+        } catch (RuntimeException | Error e) {
+            // The coupler dials again only when it has been told the outcome.
+            environment
+                    .coupler()
+                    .refused(id, type, new PeerUnreachableException("peer " + id + " was not dialled: " + e, e));
         }
     }
 

@@ -5,6 +5,7 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Backoff;
+import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -41,6 +42,8 @@ final class Prober {
     private final HttpClient http;
     private final Peer peer;
     private boolean lastHealthy = true;
+    private volatile boolean underWay;
+    private volatile Cancellable probes = Cancellable.NONE;
     private volatile boolean closed;
 
     Prober(PeerEnvironment environment, HttpClient http, Peer peer) {
@@ -53,30 +56,29 @@ final class Prober {
     void start() {
         long interval = environment.config().probeInterval().toNanos();
         // Begins after a random time, so that members that start together do not probe together.
-        environment.scheduler().schedule(this::probe, Backoff.jitter(interval, environment.random()));
+        probes = environment.scheduler().repeat(this::probe, Backoff.jitter(interval, environment.random()), interval);
+        if (closed) {
+            probes.cancel();
+        }
     }
 
     void close() {
         closed = true;
+        probes.cancel();
     }
 
     private void probe() {
-        if (closed) {
+        if (underWay) {
             return;
         }
         URI url = peer.urls().pick();
         long interval = environment.config().probeInterval().toNanos();
         try {
+            underWay = true;
             ask(url, interval);
         } catch (RuntimeException | Error e) {
+            underWay = false;
             LOG.error("peer {} at {} could not be probed", peer.id(), url, e);
-            probeAfter(interval);
-        }
-    }
-
-    private void probeAfter(long nanos) {
-        if (!closed) {
-            environment.scheduler().schedule(this::probe, nanos);
         }
     }
 
@@ -95,7 +97,7 @@ final class Prober {
                         try {
                             probed(url, healthy, roundTrip, healthy ? getContentAsString(StandardCharsets.UTF_8) : "");
                         } finally {
-                            probeAfter(interval);
+                            underWay = false;
                         }
                     }
                 });

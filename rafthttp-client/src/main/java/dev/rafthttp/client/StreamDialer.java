@@ -12,6 +12,7 @@ import dev.rafthttp.member.Dialect;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Backoff;
+import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashSet;
@@ -62,6 +63,9 @@ final class StreamDialer implements DialledStream.Listener {
      */
     private static final int MAX_PATIENCE = 4;
 
+    /** A dial that is this late will not come. If it comes all the same, it finds the dialer busy, which does no harm. */
+    private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private static final CompletionStage<Void> AT_ONCE = CompletableFuture.completedStage(null);
     /** Lines per outage. More reasons tell nothing new, and a peer may word each of its answers in another way. */
     private static final int MAX_LOGGED_REFUSALS = 6;
@@ -79,6 +83,8 @@ final class StreamDialer implements DialledStream.Listener {
     private final AtomicBoolean busy = new AtomicBoolean();
     private final AtomicReference<@Nullable DialledStream> stream = new AtomicReference<>();
     private final Set<String> loggedRefusals = new HashSet<>();
+    private volatile long redialAtNanos;
+    private volatile Cancellable watch = Cancellable.NONE;
     private volatile boolean closed;
 
     /** With which the present stream began; empty without TLS. */
@@ -122,6 +128,17 @@ final class StreamDialer implements DialledStream.Listener {
     void start() {
         if (byItself) {
             dial();
+            watch = environment.scheduler().repeat(this::dialIfOverdue, OVERDUE_NANOS, OVERDUE_NANOS);
+            if (closed) {
+                watch.cancel();
+            }
+        }
+    }
+
+    /** Without this, one dial that could not be scheduled, for lack of memory, would leave the lane closed for good. */
+    private void dialIfOverdue() {
+        if (!busy.get() && environment.scheduler().nanoTime() - redialAtNanos >= OVERDUE_NANOS) {
+            environment.executor().execute(this::dial);
         }
     }
 
@@ -232,6 +249,7 @@ final class StreamDialer implements DialledStream.Listener {
     }
 
     private void idle(long redialNanos) {
+        redialAtNanos = environment.scheduler().nanoTime() + redialNanos;
         busy.set(false);
         if (!byItself) {
             dialIfIdle();
@@ -376,6 +394,7 @@ final class StreamDialer implements DialledStream.Listener {
     /** Closes the stream and dials no more. */
     void close() {
         closed = true;
+        watch.cancel();
         PeerUnreachableException cause =
                 new PeerUnreachableException("peer " + peer.id() + " has been removed or closed");
         abandon(cause).ifPresent(open -> open.close(cause));

@@ -38,6 +38,7 @@ import dev.rafthttp.queue.SendQueue;
 import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.runtime.Scheduler.Cancellable;
 import dev.rafthttp.snapshot.SnapshotDelivery;
 import dev.rafthttp.snapshot.SnapshotReceipt;
 import java.net.URI;
@@ -91,6 +92,7 @@ public final class Peer {
     private final Contest contest;
     private final MemoryBudget received;
 
+    private volatile Cancellable ticks = Cancellable.NONE;
     private volatile boolean paused;
     private volatile boolean closed;
 
@@ -135,25 +137,21 @@ public final class Peer {
     public void start() {
         ledger.started(this::status);
         long period = environment.config().linkHeartbeatInterval().toNanos() / TICKS_A_HEARTBEAT;
-        scheduleTick(new TickLateness(environment.scheduler().nanoTime(), period));
-    }
-
-    private void scheduleTick(TickLateness lateness) {
-        environment.scheduler().schedule(() -> tick(lateness), lateness.periodNanos());
+        TickLateness lateness = new TickLateness(environment.scheduler().nanoTime(), period);
+        ticks = environment.scheduler().repeat(() -> tick(lateness), period, period);
+        if (closed) {
+            ticks.cancel();
+        }
     }
 
     private void tick(TickLateness lateness) {
-        if (!closed) {
-            // Scheduled first, so that the next tick comes even if this one throws.
-            scheduleTick(lateness);
-            long now = environment.scheduler().nanoTime();
-            boolean mayCut = lateness.mayCut(now);
-            msgApp.tick(mayCut);
-            message.tick(mayCut);
-            ledger.judge();
-            if (mayCut) {
-                inbound.tick(now);
-            }
+        long now = environment.scheduler().nanoTime();
+        boolean mayCut = lateness.mayCut(now);
+        msgApp.tick(mayCut);
+        message.tick(mayCut);
+        ledger.judge();
+        if (mayCut) {
+            inbound.tick(now);
         }
     }
 
@@ -433,6 +431,7 @@ public final class Peer {
     /** Closes all streams in both directions, and drops the messages that are queued. */
     public void close() {
         closed = true;
+        ticks.cancel();
         ledger.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(DropReason.CLOSED, cause);

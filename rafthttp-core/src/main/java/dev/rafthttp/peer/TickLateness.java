@@ -25,10 +25,6 @@ final class TickLateness {
         this.dueNanos = nowNanos + periodNanos;
     }
 
-    long periodNanos() {
-        return periodNanos;
-    }
-
     /**
      * Records a tick. The next one is due one period later.
      *

@@ -5,6 +5,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,20 +38,36 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
 
     @Override
     public Cancellable schedule(Runnable task, long delayNanos) {
+        return submit(task, guarded -> executor.schedule(guarded, delayNanos, TimeUnit.NANOSECONDS));
+    }
+
+    @Override
+    public Cancellable repeat(Runnable task, long delayNanos, long periodNanos) {
+        return submit(
+                task,
+                guarded -> executor.scheduleWithFixedDelay(guarded, delayNanos, periodNanos, TimeUnit.NANOSECONDS));
+    }
+
+    private static Cancellable submit(Runnable task, Function<Runnable, Future<?>> submission) {
         try {
-            Future<?> future = executor.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
+            Future<?> future = submission.apply(() -> run(task));
             return () -> future.cancel(false);
         } catch (RejectedExecutionException closed) {
             LOG.debug("a task is not run, because the scheduler is closed: {}", task);
-            return () -> {};
+            return Cancellable.NONE;
         }
     }
 
+    /** Must not throw, because the executor does not repeat a task that has thrown. */
     private static void run(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("a scheduled task failed; other tasks are not affected", e);
+            try {
+                LOG.error("a scheduled task failed; other tasks are not affected", e);
+            } catch (OutOfMemoryError notLogged) {
+                // There is no memory for a line either. The next run matters more than the line.
+            }
         }
     }
 

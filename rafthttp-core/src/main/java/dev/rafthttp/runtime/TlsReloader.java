@@ -1,5 +1,6 @@
 package dev.rafthttp.runtime;
 
+import dev.rafthttp.runtime.Scheduler.Cancellable;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsFilesException;
 import dev.rafthttp.tls.TlsMaterial;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -39,6 +41,8 @@ public final class TlsReloader {
     private final List<Consumer<SSLContext>> users = new CopyOnWriteArrayList<>();
     private final List<Consumer<TlsMaterial>> watchers = new CopyOnWriteArrayList<>();
     private volatile TlsMaterial material;
+    private final AtomicBoolean checking = new AtomicBoolean();
+    private volatile Cancellable checks = Cancellable.NONE;
     private volatile boolean closed;
     private String lastComplaint = "";
 
@@ -93,23 +97,28 @@ public final class TlsReloader {
         long pause = Math.max(
                 SHORTEST_INTERVAL_NANOS,
                 Math.min(INTERVAL_NANOS, tls.renewalStep().toNanos()));
-        scheduler.schedule(() -> executor.execute(this::check), pause);
+        checks = scheduler.repeat(() -> executor.execute(this::check), pause, pause);
+        if (closed) {
+            checks.cancel();
+        }
     }
 
-    /** Ends that. */
+    /** Stops looking. */
     public void close() {
         closed = true;
+        checks.cancel();
     }
 
     private void check() {
-        if (closed) {
+        // A file system that hangs holds one thread, and not one more after each pause.
+        if (closed || !checking.compareAndSet(false, true)) {
             return;
         }
         try {
             reloadIfChanged();
             watchers.forEach(this::tell);
         } finally {
-            start();
+            checking.set(false);
         }
     }
 

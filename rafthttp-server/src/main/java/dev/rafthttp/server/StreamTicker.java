@@ -1,8 +1,10 @@
 package dev.rafthttp.server;
 
 import dev.rafthttp.runtime.Scheduler;
+import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +20,7 @@ final class StreamTicker {
     private final Set<InboundPushStream> streams = ConcurrentHashMap.newKeySet();
 
     // Guarded by this.
-    private boolean ticking;
+    private @Nullable Cancellable ticks;
 
     StreamTicker(Scheduler scheduler, long periodNanos) {
         this.scheduler = scheduler;
@@ -32,9 +34,8 @@ final class StreamTicker {
     void add(InboundPushStream stream) {
         streams.add(stream);
         synchronized (this) {
-            if (!ticking) {
-                ticking = true;
-                scheduler.schedule(this::tick, periodNanos);
+            if (ticks == null) {
+                ticks = scheduler.repeat(this::tick, periodNanos, periodNanos);
             }
         }
     }
@@ -52,14 +53,11 @@ final class StreamTicker {
     }
 
     private void tick() {
-        try {
-            streams.forEach(StreamTicker::tick);
-        } finally {
-            synchronized (this) {
-                ticking = !streams.isEmpty();
-                if (ticking) {
-                    scheduler.schedule(this::tick, periodNanos);
-                }
+        streams.forEach(StreamTicker::tick);
+        synchronized (this) {
+            if (ticks != null && streams.isEmpty()) {
+                ticks.cancel();
+                ticks = null;
             }
         }
     }

@@ -58,6 +58,11 @@ class AckWriterTest {
         public Cancellable schedule(Runnable task, long delayNanos) {
             throw new UnsupportedOperationException();
         }
+
+        @Override
+        public Cancellable repeat(Runnable task, long delayNanos, long periodNanos) {
+            throw new UnsupportedOperationException();
+        }
     }
 
     private static final class Output implements AckWriter.Output {

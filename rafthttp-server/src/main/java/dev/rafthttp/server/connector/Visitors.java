@@ -347,8 +347,9 @@ public final class Visitors implements Connection.Listener {
     private synchronized void tickLater() {
         Scheduler timer = scheduler;
         if (timer != null && !isTicking && !all.isEmpty()) {
-            isTicking = true;
             timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+            // Not before: if there is no memory to schedule the tick, the next connection tries again.
+            isTicking = true;
         }
     }
 

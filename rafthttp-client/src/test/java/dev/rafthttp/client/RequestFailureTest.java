@@ -1,7 +1,9 @@
 package dev.rafthttp.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.LogLines;
 import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.member.Dialect;
@@ -10,6 +12,7 @@ import dev.rafthttp.peer.PeerEnvironment;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
@@ -17,25 +20,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** A probe that throws, in virtual time: the next one comes all the same. */
-class ProberFailureTest {
+/** A probe or a dial that throws, in virtual time: the next one comes all the same. */
+class RequestFailureTest {
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
     static final List<Throwable> FAILURES =
             List.of(new IllegalStateException("broken"), new StackOverflowError("deep"), new OutOfMemoryError("full"));
 
     private final Surroundings surroundings = new Surroundings();
-    private final AtomicInteger probes = new AtomicInteger();
+    private final AtomicInteger requests = new AtomicInteger();
+
+    private final PeerEnvironment environment = surroundings.environment(builder -> builder.probeInterval(INTERVAL));
+    private final Peer peer = new Peer(
+            environment,
+            Transports.REMOTE,
+            List.of(Transports.NOWHERE),
+            Dialect.PUSH,
+            false,
+            (url, message, outcome) -> outcome.failed(new IllegalStateException("nothing is posted")));
 
     private Prober prober(HttpClient http) {
-        PeerEnvironment environment = surroundings.environment(builder -> builder.probeInterval(INTERVAL));
-        Peer peer = new Peer(
-                environment,
-                Transports.REMOTE,
-                List.of(Transports.NOWHERE),
-                Dialect.PUSH,
-                false,
-                (url, message, outcome) -> outcome.failed(new IllegalStateException("nothing is posted")));
         return new Prober(environment, http, peer);
     }
 
@@ -52,7 +56,7 @@ class ProberFailureTest {
 
         @Override
         public Request newRequest(URI uri) {
-            probes.incrementAndGet();
+            requests.incrementAndGet();
             if (failure instanceof Error error) {
                 throw error;
             }
@@ -70,11 +74,11 @@ class ProberFailureTest {
         try (LogLines log = LogLines.of(Prober.class)) {
             prober(throwing(failure)).start();
             surroundings.scheduler.advance(INTERVAL);
-            assertThat(probes).hasValue(1);
+            assertThat(requests).hasValue(1);
 
             surroundings.scheduler.advance(INTERVAL.multipliedBy(3));
 
-            assertThat(probes).hasValue(4);
+            assertThat(requests).hasValue(4);
             assertThat(log.texts())
                     .hasSize(4)
                     .allSatisfy(line ->
@@ -92,8 +96,35 @@ class ProberFailureTest {
             prober.close();
             surroundings.scheduler.advance(INTERVAL.multipliedBy(3));
 
-            assertThat(probes).hasValue(1);
+            assertThat(requests).hasValue(1);
             assertThat(log.texts()).hasSize(1);
         }
+    }
+
+    @Test
+    void shouldGoOnProbingWhenTheHeapIsFull() {
+        prober(throwing(new OutOfMemoryError("full"))).start();
+        surroundings.scheduler.setHeapFull(true);
+
+        surroundings.scheduler.advance(INTERVAL.multipliedBy(2));
+
+        assertThat(requests).hasValue(2);
+    }
+
+    @Test
+    void shouldDialAgainWhenThereWasNoMemoryToScheduleThat() {
+        RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
+        new StreamDialer(environment, throwing(new OutOfMemoryError("full")), headers, peer, StreamType.MESSAGE)
+                .start();
+        surroundings.scheduler.advance(Duration.ofSeconds(1));
+        surroundings.scheduler.setHeapFull(true);
+        assertThatThrownBy(surroundings.executor::runAll).hasMessage("no room for a task");
+        surroundings.scheduler.setHeapFull(false);
+        assertThat(requests).hasValue(2);
+
+        surroundings.scheduler.advance(Duration.ofSeconds(4));
+        surroundings.executor.runAll();
+
+        assertThat(requests).hasValue(3);
     }
 }
