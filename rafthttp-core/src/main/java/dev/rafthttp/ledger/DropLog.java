@@ -63,11 +63,10 @@ final class DropLog {
 
     /** The peer can be reached. */
     void reached() {
-        if (told.get() && told.compareAndSet(true, false)) {
-            LOG.info(
-                    "peer {} can be reached again; {} messages to it were dropped meanwhile",
-                    peer,
-                    unreachable.getAndSet(0));
+        // Also without a line, or the next outage would count the messages of this one.
+        long dropped = unreachable.getAndSet(0);
+        if (told.compareAndSet(true, false)) {
+            LOG.info("peer {} can be reached again; {} messages to it were dropped meanwhile", peer, dropped);
         }
     }
 
