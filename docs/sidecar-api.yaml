@@ -1796,6 +1796,7 @@ components:
         - attached
         - queuedMessages
         - queuedBytes
+        - underWay
         - sent
         - delivered
         - inDoubt
@@ -1810,6 +1811,12 @@ components:
           $ref: "#/components/schemas/Count"
         queuedBytes:
           $ref: "#/components/schemas/Count"
+        underWay:
+          description: >-
+            The number of messages that have left the queue, and that the peer has not confirmed yet. For a stream of
+            etcd's dialect, only the messages that are being written.
+          allOf:
+            - $ref: "#/components/schemas/Count"
         sent:
           $ref: "#/components/schemas/Count"
         delivered:

@@ -56,7 +56,13 @@ final class LaneAccount {
     }
 
     /** The lane's status now. The parameters are what only the lane's owner knows. */
-    LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long roundTripP50, long roundTripP99) {
+    LaneStatus status(
+            boolean attached,
+            int queuedMessages,
+            long queuedBytes,
+            long underWay,
+            long roundTripP50,
+            long roundTripP99) {
         // In this order, so that no message is seen as delivered before it is seen as sent.
         long deliveredSoFar = delivered.get();
         long inDoubtSoFar = inDoubt.get();
@@ -64,6 +70,7 @@ final class LaneAccount {
                 attached,
                 queuedMessages,
                 queuedBytes,
+                underWay,
                 sent.get(),
                 deliveredSoFar,
                 inDoubtSoFar,

@@ -518,10 +518,15 @@ public class PeerLedger {
     // Questions about the entries.
 
     /** The counts of a lane. The parameters after the lane are what only the lane itself knows. */
-    public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes) {
+    public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long underWay) {
         LaneBook book = book(lane);
         return book.account.status(
-                attached, queuedMessages, queuedBytes, book.roundTrips.quantile(0.5), book.roundTrips.quantile(0.99));
+                attached,
+                queuedMessages,
+                queuedBytes,
+                underWay,
+                book.roundTrips.quantile(0.5),
+                book.roundTrips.quantile(0.99));
     }
 
     /** How long it takes to hand MsgApp to the network. */

@@ -65,7 +65,7 @@ public final class Pipeline {
 
     /** The pipeline at this moment. */
     public LaneStatus status() {
-        return ledger.status(Lane.PIPELINE, false, queue.messages(), queue.bytes());
+        return ledger.status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
     }
 
     private void drain() {
@@ -76,8 +76,8 @@ public final class Pipeline {
                     if (message == null) {
                         break;
                     }
-                    queue.release();
                     if (closed) {
+                        queue.release();
                         ledger.dropped(Lane.PIPELINE, message, DropReason.CLOSED);
                     } else {
                         post(message);
@@ -96,7 +96,9 @@ public final class Pipeline {
     private void post(Message message) {
         URI url = urls.pick();
         Post post = new Post(message, url, clock.nanoTime());
+        // Under way before it leaves the queue, so that the status never misses it.
         inFlight.incrementAndGet();
+        queue.release();
         try {
             poster.post(url, message, post);
         } catch (RuntimeException | Error e) {

@@ -72,6 +72,11 @@ final class StreamAccount {
     /** The stream has closed. Returns how many messages are in doubt. */
     synchronized long end() {
         ended = true;
+        return underWay();
+    }
+
+    /** How many messages would be in doubt if the stream closed now. */
+    synchronized long underWay() {
         // WIRE: in etcd's dialect nothing is acknowledged. Messages that were written completely count as sent and
         // nothing more. Messages that were not written completely are in doubt.
         return sent - (acknowledged ? delivered : written);

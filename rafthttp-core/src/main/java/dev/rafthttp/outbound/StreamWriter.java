@@ -212,7 +212,11 @@ public final class StreamWriter extends LaneDrain {
 
     /** The lane at this moment. */
     public LaneStatus status() {
-        return ledger.status(lane, isAttached(), queue.messages(), queue.bytes());
+        // A message is under way before it leaves the queue. In this order it is therefore seen at least once.
+        int queued = queue.messages();
+        Attachment attached = current;
+        long underWay = attached == null ? 0 : attached.stream.account().underWay();
+        return ledger.status(lane, isAttached(), queued, queue.bytes(), underWay);
     }
 
     @Override
@@ -314,8 +318,8 @@ public final class StreamWriter extends LaneDrain {
                 // This includes a message whose encoding failed: it has left the queue, and is in doubt.
                 if (messages > 0) {
                     sent.enter();
-                    queue.release();
                     stream.account().sent(messages);
+                    queue.release();
                 }
             }
             if (isHeartbeatDue) {

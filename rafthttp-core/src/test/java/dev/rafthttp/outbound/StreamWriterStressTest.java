@@ -273,7 +273,7 @@ class StreamWriterStressTest {
             long known = count(Fate.WRITTEN) + count(Fate.DROPPED) + count(Fate.REJECTED);
             assertThat(messages - known)
                     .as("messages of unknown fate are those encoded for a write that failed")
-                    .isEqualTo(status(Lane.MESSAGE, false, 0, 0).sent() - count(Fate.WRITTEN));
+                    .isEqualTo(status(Lane.MESSAGE, false, 0, 0, 0).sent() - count(Fate.WRITTEN));
         }
 
         @Override

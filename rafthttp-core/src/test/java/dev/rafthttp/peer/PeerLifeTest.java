@@ -12,6 +12,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.codec.MessageEncoder;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.outbound.OutboundStream;
 import dev.rafthttp.outbound.StreamSink;
@@ -117,6 +118,30 @@ class PeerLifeTest {
         bench.surroundings.scheduler.advance(Duration.ofMillis(200));
 
         assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for");
+    }
+
+    @Test
+    void shouldGoOnWatchingWhenTheHeapIsFullAtATick() {
+        bench.peer.start();
+        bench.attach(StreamType.MESSAGE, message);
+
+        bench.surroundings.scheduler.setHeapFull(true);
+        bench.surroundings.scheduler.advance(Duration.ofMillis(200));
+        bench.surroundings.scheduler.setHeapFull(false);
+        bench.surroundings.scheduler.advance(Duration.ofMillis(1600));
+
+        assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for");
+    }
+
+    @Test
+    void shouldCountAMessageAsUnderWayUntilItIsAcknowledged() {
+        OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
+
+        bench.send(TestMessages.heartbeat(1));
+        assertThat(bench.status(Lane.MESSAGE).underWay()).isOne();
+
+        stream.acknowledged(1);
+        assertThat(bench.status(Lane.MESSAGE).underWay()).isZero();
     }
 
     @Test

@@ -145,7 +145,7 @@ abstract class SidecarFixture {
         return all.toByteArray();
     }
 
-    private JsonObject firstPeerOf(URI node) throws IOException, InterruptedException {
+    JsonObject firstPeerOf(URI node) throws IOException, InterruptedException {
         return json(get(node.resolve("/v1/status")))
                 .getAsJsonArray("peers")
                 .get(0)
