@@ -66,10 +66,7 @@ public final class MemoryBudget {
         long before;
         do {
             before = bytes.get();
-            if (more > maxBytes - before) {
-                throw new NoRoomException("no room for " + more + " more bytes: " + what + " has " + before
-                        + " of at most " + maxBytes + " bytes");
-            }
+            checkRoom(more, before);
             // Checked before it is added: a refused request must not take room from others, not even for a moment.
         } while (!bytes.compareAndSet(before, before + more));
         if (whole != null) {
@@ -79,6 +76,13 @@ public final class MemoryBudget {
                 bytes.addAndGet(-more);
                 throw full;
             }
+        }
+    }
+
+    private void checkRoom(long more, long taken) {
+        if (more > maxBytes - taken) {
+            throw new NoRoomException("no room for " + more + " more bytes: " + what + " has " + taken + " of at most "
+                    + maxBytes + " bytes");
         }
     }
 
@@ -120,6 +124,19 @@ public final class MemoryBudget {
             if (closed) {
                 // The thread that closed may have cleared the account before this was added.
                 clear();
+            }
+        }
+
+        /**
+         * Checks that a use of {@code total} bytes could be covered now, and takes nothing. So a body that will not
+         * fit is refused before it is read, and a length that is only announced takes no room from others.
+         *
+         * @param total less than 0 if it is not known
+         * @throws NoRoomException if the budget has less left
+         */
+        public void expect(long total) {
+            for (MemoryBudget each = MemoryBudget.this; each != null && total > covered; each = each.whole) {
+                each.checkRoom(total - covered, each.bytes());
             }
         }
 

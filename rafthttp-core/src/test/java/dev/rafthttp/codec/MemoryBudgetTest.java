@@ -61,6 +61,20 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void shouldTakeNothingForWhatIsExpectedAndRefuseItWhenItCannotFit() {
+        MemoryBudget.Charge charge = budget.share("by posts").open();
+        charge.expect(-1);
+        charge.expect(6L * FREE);
+        assertThat(budget.bytes()).isZero();
+        assertThatThrownBy(() -> charge.expect(6L * FREE + 1)).hasMessageContaining("by posts has 0 of at most 327680");
+
+        budget.open().cover(11L * FREE);
+
+        charge.expect(FREE);
+        assertThatThrownBy(() -> charge.expect(FREE + 1)).hasMessageContaining("received has 655360 of at most 655360");
+    }
+
+    @Test
     void shouldLeaveHalfToOthersWhenOneTakesAllOfItsShare() {
         MemoryBudget share = budget.share("from peer 2");
         MemoryBudget.Charge charge = share.open();

@@ -47,6 +47,7 @@ final class MessagePost implements ContentReader.Sink {
     private final AsyncContext exchange;
     private final ConnectionMetaData connection;
     private final MemoryBudget.Charge charge;
+    private final long announcedBytes;
     private final BodyPace pace;
     private ByteString.Output body = ByteString.newOutput(INITIAL_BYTES);
 
@@ -56,6 +57,7 @@ final class MessagePost implements ContentReader.Sink {
     /**
      * @param sender the sender of the message, if the head of the request names it
      * @param charge closed at the end of the exchange
+     * @param announcedBytes the length of the body; -1 if it is chunked
      */
     MessagePost(
             PeerEnvironment environment,
@@ -63,13 +65,15 @@ final class MessagePost implements ContentReader.Sink {
             Optional<Peer> sender,
             AsyncContext exchange,
             ConnectionMetaData connection,
-            MemoryBudget.Charge charge) {
+            MemoryBudget.Charge charge,
+            long announcedBytes) {
         this.environment = environment;
         this.guard = guard;
         this.sender = sender;
         this.exchange = exchange;
         this.connection = connection;
         this.charge = charge;
+        this.announcedBytes = announcedBytes;
         this.pace = new BodyPace(environment.config().access(), environment.scheduler()::nanoTime);
     }
 
@@ -82,6 +86,7 @@ final class MessagePost implements ContentReader.Sink {
         try {
             long size = (long) body.size() + arrived.remaining();
             checkLength(size, environment.config());
+            charge.expect(announcedBytes);
             charge.cover(size);
             ByteString.copyFrom(arrived).writeTo(body);
         } catch (RefusedException e) {

@@ -4,6 +4,7 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.jetty.ContentReader;
+import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.Refusal;
@@ -12,6 +13,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /** {@code POST /raft}: takes one message, and answers when Raft has taken it; etcd's {@code pipelineHandler}. */
 final class PipelineServlet extends HttpServlet {
@@ -19,11 +21,15 @@ final class PipelineServlet extends HttpServlet {
     private final transient ClusterGuard guard;
     private final transient MemoryBudget posts;
 
+    /** Goes on with long bodies. To read does not block, so more threads would only take the cores from the streams. */
+    private final transient Executor readers;
+
     /** @param posts the memory for the bodies of all posts, and for the messages of snapshots */
     PipelineServlet(PeerEnvironment environment, ClusterGuard guard, MemoryBudget posts) {
         this.environment = environment;
         this.guard = guard;
         this.posts = posts;
+        this.readers = new FewThreads(environment.executor(), 1);
     }
 
     @Override
@@ -43,8 +49,14 @@ final class PipelineServlet extends HttpServlet {
             ClusterGuard.checkNotEncoded(request);
             MessagePost.checkLength(request.getContentLengthLong(), config);
             MessagePost post = new MessagePost(
-                    environment, guard, sender, Exchanges.open(request), Exchanges.metaData(request), posts.open());
-            new ContentReader(Exchanges.body(request), environment.executor(), post).start();
+                    environment,
+                    guard,
+                    sender,
+                    Exchanges.open(request),
+                    Exchanges.metaData(request),
+                    posts.open(),
+                    request.getContentLengthLong());
+            new ContentReader(Exchanges.body(request), readers, post).start();
         } catch (RefusedException e) {
             guard.refuse(request, response, e);
             RefusedBody.discard(request, response, environment);

@@ -422,10 +422,20 @@ class PipelineServletTest {
         assertThat(member.processed).isEmpty();
     }
 
+    @Test
+    void shouldRefuseAPostAtItsFirstBytesWhenItsLengthCannotFit() throws Exception {
+        member.close();
+        member = new ReceivingMember();
+        member.received.open().cover(member.received.maxBytes() - (1 << 20));
+
+        assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
+                .isEqualTo(503);
+    }
+
     /** The announced lengths add up to at least four times what the JVM of the tests has. */
     @Test
     void shouldTakeMemoryForWhatArrivedOnlyWhenManyAnnounceMuch() throws Exception {
-        int announced = 1 << 30;
+        int announced = 100 << 20;
         long posts = 4 * Math.max(1, Runtime.getRuntime().maxMemory() / announced);
         member.close();
         member = new ReceivingMember(builder -> builder.maxPostBytes(announced));

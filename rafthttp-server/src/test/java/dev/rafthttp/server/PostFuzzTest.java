@@ -142,7 +142,8 @@ public class PostFuzzTest {
                         assertThat(method).as("the connection is to stay").isEqualTo("getAttribute");
                         return null;
                     }),
-                    BUDGET.open());
+                    BUDGET.open(),
+                    body.length);
             try {
                 for (byte[] piece : Pieces.of(body)) {
                     if (piece.length > 0) {

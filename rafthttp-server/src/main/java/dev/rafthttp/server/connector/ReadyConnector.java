@@ -1,5 +1,6 @@
 package dev.rafthttp.server.connector;
 
+import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.jetty.ReadyEndPoint;
 import java.io.Closeable;
 import java.io.IOException;

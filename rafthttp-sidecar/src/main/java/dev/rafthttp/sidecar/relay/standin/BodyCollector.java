@@ -117,6 +117,7 @@ final class BodyCollector implements Runnable {
         if (arrived.remaining() > maxBytes - body.size()) {
             return false;
         }
+        charge.expect(source.getLength());
         charge.cover((long) body.size() + arrived.remaining());
         byte[] bytes = new byte[arrived.remaining()];
         arrived.get(bytes);

@@ -207,11 +207,12 @@ public final class PostInspector {
                     cause.getMessage(),
                     suppressed);
         }
+        // To read the rest of each body would take all CPU time if the sender could go on at once.
+        boolean isTooFast = cause instanceof NoRoomException && Visitors.unusable(request.getConnectionMetaData());
         refuse(
                 response,
-                RefusedBody.lingering(request, response, callback),
-                Refusal.POST_NO_ROOM.status(),
-                Refusal.POST_NO_ROOM.words());
+                isTooFast ? callback : RefusedBody.lingering(request, response, callback),
+                Refusal.POST_NO_ROOM);
     }
 
     private void refuse(Response response, Callback callback, Refusal refusal) {

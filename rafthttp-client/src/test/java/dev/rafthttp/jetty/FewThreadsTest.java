@@ -1,4 +1,4 @@
-package dev.rafthttp.server.connector;
+package dev.rafthttp.jetty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

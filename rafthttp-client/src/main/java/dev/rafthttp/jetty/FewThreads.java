@@ -1,4 +1,4 @@
-package dev.rafthttp.server.connector;
+package dev.rafthttp.jetty;
 
 import dev.rafthttp.runtime.Handover;
 import java.io.Closeable;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Any thread. Guarded by its own lock, which is not held while a task runs.
  */
-final class FewThreads implements Executor {
+public final class FewThreads implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(FewThreads.class);
 
     private final Executor executor;
@@ -27,7 +27,8 @@ final class FewThreads implements Executor {
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private int working;
 
-    FewThreads(Executor executor, int threads) {
+    /** @param threads how many tasks may run at the same time, 1 or more */
+    public FewThreads(Executor executor, int threads) {
         this.executor = executor;
         this.threads = threads;
     }
