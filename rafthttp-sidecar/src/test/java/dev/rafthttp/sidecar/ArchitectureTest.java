@@ -67,6 +67,7 @@ class ArchitectureTest {
     private static final String VERIFY = "dev.rafthttp.sidecar.verify";
     private static final String RELAY = "dev.rafthttp.sidecar.relay";
     private static final String STAND_IN = "dev.rafthttp.sidecar.relay.standin";
+    private static final String FORWARDING = "dev.rafthttp.sidecar.relay.forwarding";
     private static final String RELAY_FAULTS = "dev.rafthttp.sidecar.relay.faults";
     private static final String TRAFFIC = "dev.rafthttp.sidecar.relay.traffic";
 
@@ -133,8 +134,26 @@ class ArchitectureTest {
             Map.entry(TRAFFIC, List.of(TAP, METRICS, CORE, RAFTPB)),
             Map.entry(RELAY_FAULTS, List.of(FAULTS, TRAFFIC, COUPLING, CORE, RAFTPB)),
             Map.entry(
+                    FORWARDING,
+                    List.of(
+                            RELAY_FAULTS,
+                            TRAFFIC,
+                            TAP,
+                            HTTP,
+                            OPTIONS,
+                            CONNECTOR,
+                            DIALLING,
+                            BOTH_ENDS,
+                            PEER,
+                            INBOUND,
+                            CODEC,
+                            RUNTIME,
+                            CORE,
+                            RAFTPB)),
+            Map.entry(
                     STAND_IN,
                     List.of(
+                            FORWARDING,
                             RELAY_FAULTS,
                             TRAFFIC,
                             FAULTS,

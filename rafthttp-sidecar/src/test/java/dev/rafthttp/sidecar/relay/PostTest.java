@@ -10,7 +10,7 @@ import dev.rafthttp.options.LogNames;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.relay.standin.PostInspector;
+import dev.rafthttp.sidecar.relay.forwarding.PostInspector;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

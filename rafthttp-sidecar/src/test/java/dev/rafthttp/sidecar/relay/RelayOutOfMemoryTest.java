@@ -95,12 +95,12 @@ class RelayOutOfMemoryTest {
                         FRONT,
                         "POST /raft/snapshot" + FROM_PEER,
                         vote,
-                        "sidecar.relay.standin.PostInspector.peek",
+                        "sidecar.relay.forwarding.PostInspector.peek",
                         200),
-                Endpoint.get(FRONT, "/version", "sidecar.relay.standin.RelayedRequest.<init>"),
-                Endpoint.get(FRONT, "/members", "sidecar.relay.standin.Forwarder$Answer.write")
+                Endpoint.get(FRONT, "/version", "sidecar.relay.forwarding.RelayedRequest.<init>"),
+                Endpoint.get(FRONT, "/members", "sidecar.relay.forwarding.Forwarder$Answer.write")
                         .lasting(),
-                Endpoint.get(FRONT, "/raft/probing", "sidecar.relay.standin.Forwarder$Answer.writeEnd")
+                Endpoint.get(FRONT, "/raft/probing", "sidecar.relay.forwarding.Forwarder$Answer.writeEnd")
                         .lasting(),
                 Endpoint.of(
                         FRONT,

@@ -5,6 +5,7 @@ import dev.rafthttp.member.UrlHost;
 import dev.rafthttp.runtime.TlsReloader;
 import dev.rafthttp.server.connector.PeerConnectors;
 import dev.rafthttp.sidecar.http.CannotListenException;
+import dev.rafthttp.sidecar.relay.forwarding.Forwarder;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;

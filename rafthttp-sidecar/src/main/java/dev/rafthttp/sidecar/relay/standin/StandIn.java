@@ -15,6 +15,8 @@ import dev.rafthttp.server.connector.CertifiedPosts;
 import dev.rafthttp.sidecar.http.CannotListenException;
 import dev.rafthttp.sidecar.http.ErrorGuard;
 import dev.rafthttp.sidecar.relay.faults.PostFaults;
+import dev.rafthttp.sidecar.relay.forwarding.Forwarder;
+import dev.rafthttp.sidecar.relay.forwarding.PostInspector;
 import dev.rafthttp.sidecar.relay.traffic.Traffic;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;

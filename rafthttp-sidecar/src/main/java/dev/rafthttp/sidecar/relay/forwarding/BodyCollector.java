@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.relay.standin;
+package dev.rafthttp.sidecar.relay.forwarding;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.codec.MemoryBudget;

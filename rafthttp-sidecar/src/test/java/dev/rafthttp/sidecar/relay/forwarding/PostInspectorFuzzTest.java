@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.relay.standin;
+package dev.rafthttp.sidecar.relay.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.relay.standin;
+package dev.rafthttp.sidecar.relay.forwarding;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Protocol;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Forwarder extends ProxyHandler.Reverse {
     /** How long a request or its answer may stand still; etcd's {@code ReadTimeout} of its peer server. */
-    static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
+    public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
     /** How long a connection to the next hop is kept unused. WIRE: etcd closes a connection after 5 s of silence. */
     private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(4);
@@ -72,7 +72,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * @param relay the name of this run in {@code Via}
      * @param tls with next hops; empty: none
      */
-    Forwarder(
+    public Forwarder(
             MemberId member,
             Supplier<URI> nextHop,
             QueuedThreadPool threads,
@@ -147,7 +147,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .onRequestBegin(onward -> posts.begun(request));
     }
 
-    /** Adds only what {@link LoopGuard} looks for, so that etcd members see otherwise unchanged heads. */
+    /** Adds only what the front's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged heads. */
     @Override
     protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request onward) {
         onward.headers(head -> head.add(HttpHeader.VIA, "1.1 " + relay));

@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.relay.standin;
+package dev.rafthttp.sidecar.relay.forwarding;
 
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;

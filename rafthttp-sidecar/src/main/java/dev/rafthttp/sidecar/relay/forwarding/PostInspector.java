@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.relay.standin;
+package dev.rafthttp.sidecar.relay.forwarding;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -77,7 +77,7 @@ public final class PostInspector {
      *     stand-in may take half of it
      * @param faults made on purpose
      */
-    PostInspector(
+    public PostInspector(
             ClusterId cluster,
             MemberId standsFor,
             Predicate<MemberId> removed,
