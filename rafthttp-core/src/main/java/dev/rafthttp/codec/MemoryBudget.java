@@ -1,12 +1,16 @@
 package dev.rafthttp.codec;
 
 import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.member.MemberId;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The heap that all streams and requests together may take while they receive: for bodies that are being collected, and
- * for messages that are being decoded or that Raft has not taken yet. Thread-safe, without a lock.
+ * for messages that are being decoded or that Raft has not taken yet. Thread-safe; charges take no lock.
  *
  * <p>The first {@link #FREE_BYTES} of each stream or request are not charged. Heartbeats and small messages therefore
  * do not touch the budget, and are never refused for lack of room.
@@ -19,6 +23,9 @@ public final class MemoryBudget {
     private final @Nullable MemoryBudget whole;
     private final long maxBytes;
     private final AtomicLong bytes = new AtomicLong();
+
+    // Guarded by this.
+    private final Map<Optional<MemberId>, MemoryBudget> senders = new HashMap<>();
 
     /** @param maxBytes the most that may be taken, not counting the free bytes of each stream or request */
     public MemoryBudget(long maxBytes) {
@@ -45,6 +52,16 @@ public final class MemoryBudget {
      */
     public MemoryBudget share(String whose) {
         return new MemoryBudget(what + " " + whose, this, maxBytes / 2);
+    }
+
+    /**
+     * The {@linkplain #share share} of a sender, the same for all its streams, posts and snapshots.
+     *
+     * @param peer a member of the cluster, because its share is kept; empty for all senders that do not name themselves
+     */
+    public synchronized MemoryBudget shareOf(Optional<MemberId> peer) {
+        return senders.computeIfAbsent(
+                peer, any -> share(peer.map(id -> "from peer " + id).orElse("from senders without a name")));
     }
 
     /** Opens the account of one stream or request. */

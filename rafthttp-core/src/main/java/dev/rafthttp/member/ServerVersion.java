@@ -53,6 +53,11 @@ public record ServerVersion(int major, int minor, int patch) {
                 Integer.parseInt(matcher.group(3)));
     }
 
+    /** Whether {@link #parse} can read a text. */
+    public static boolean isWellFormed(String text) {
+        return SEMVER.matcher(text).matches();
+    }
+
     /** Whether this version's {@code major.minor} is lower than the other's. */
     public boolean isBefore(ServerVersion other) {
         return major != other.major ? major < other.major : minor < other.minor;

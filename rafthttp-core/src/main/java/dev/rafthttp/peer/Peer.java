@@ -110,7 +110,7 @@ public final class Peer {
         this.dialect = dialect;
         this.remote = remote;
         this.urls = new UrlPicker(urls);
-        this.received = environment.received().share("from peer " + id);
+        this.received = environment.received().shareOf(Optional.of(id));
         this.ledger = new PeerLedger(
                 config,
                 id,

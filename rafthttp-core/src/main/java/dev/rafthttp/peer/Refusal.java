@@ -134,6 +134,7 @@ public enum Refusal {
         return switch (broken) {
             case TO_MISMATCH -> TO_FIELD_MISMATCH;
             case FROM_MISMATCH, FROM_REMOVED -> INVALID_FROM;
+            case UNKNOWN_PEER -> SENDER_NOT_FOUND;
             case EMPTY -> POST_NO_MESSAGE;
             default -> POST_WRONG_TYPE;
         };

@@ -1,6 +1,7 @@
 package dev.rafthttp.runtime;
 
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes text from outside safe for a log line or an error: such text must neither begin a line of its own nor contain
@@ -16,10 +17,23 @@ public final class LogText {
 
     private static final Pattern RUN_OF_CONTROLS = Pattern.compile("[" + CONTROLS + "]+");
 
+    private static final int QUOTED_CHARACTERS = 64;
+
     private LogText() {}
 
     /** The text on one line, with one blank for each run of such characters. */
     public static String oneLine(String text) {
         return RUN_OF_CONTROLS.matcher(text).replaceAll(" ");
+    }
+
+    /** A value from the network in quotes, on one line, and cut after 64 characters; {@code (none)} for null. */
+    public static String quoted(@Nullable String value) {
+        if (value == null) {
+            return "(none)";
+        }
+        String line = oneLine(value);
+        return line.length() <= QUOTED_CHARACTERS
+                ? '"' + line + '"'
+                : '"' + line.substring(0, QUOTED_CHARACTERS) + "\"…";
     }
 }

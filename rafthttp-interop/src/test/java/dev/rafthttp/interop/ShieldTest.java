@@ -4,7 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,12 +72,63 @@ class ShieldTest {
         try (EtcdCluster cluster = EtcdCluster.start(release, Wiring.Form.ONE_RELAY, folder)) {
             String id = clusterOf(cluster);
             EtcdMember evil = cluster.member("c");
+            MemberId from = MemberId.parse(cluster.idOf(evil));
             evil.process().kill();
 
             assertSurvive(cluster, evil, release.clusterVersion(), id, ABSURD_COUNT);
             assertSurvive(cluster, evil, release.clusterVersion(), id, NO_MESSAGE);
             assertSurvive(cluster, evil, "x", id, new byte[0]);
+            assertSurviveWrongWireType(cluster, evil, from, id);
+            assertSurviveAbsurdSnapshot(cluster, from, id);
         }
+    }
+
+    /** A MsgApp that Java can decode, and whose term comes as bytes. */
+    private void assertSurviveWrongWireType(EtcdCluster cluster, EtcdMember evil, MemberId from, String id)
+            throws Exception {
+        byte[] message = Message.newBuilder()
+                .setType(MessageType.MsgApp)
+                .setFrom(from.value())
+                .setTo(MemberId.parse(cluster.idOf(cluster.member("a"))).value())
+                .mergeFrom(new byte[] {0x22, 0})
+                .build()
+                .toByteArray();
+        byte[] frame = ByteBuffer.allocate(9 + message.length)
+                .put((byte) 2)
+                .putLong(message.length)
+                .put(message)
+                .array();
+        try (EvilMember member = new EvilMember(evil.urls().real(), release.clusterVersion(), id, frame)) {
+            await().atMost(PATIENCE)
+                    .until(() -> member.served() > 0
+                            && cluster.wiring()
+                                    .relays()
+                                    .get(0)
+                                    .status()
+                                    .toString()
+                                    .contains("\"malformed\""));
+        }
+        assertWell(cluster);
+    }
+
+    /** A snapshot that announces a message of 1 TiB, asked for in each way that etcd would understand. */
+    private void assertSurviveAbsurdSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
+        URI front = cluster.member("a").urls().front();
+        for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
+            try (Socket socket = new Socket(front.getHost(), front.getPort())) {
+                String head = line + " HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\nX-Server-From: "
+                        + from + "\r\nX-Server-Version: " + release.clusterVersion()
+                        + "\r\nX-Etcd-Cluster-ID: " + id + "\r\n\r\n";
+                socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+                socket.getOutputStream()
+                        .write(ByteBuffer.allocate(8).putLong(1L << 40).array());
+                assertThat(socket.getInputStream().readNBytes(11))
+                        .as(line)
+                        .asString()
+                        .isEqualTo("HTTP/1.1 40");
+            }
+        }
+        assertWell(cluster);
     }
 
     private void assertSurvive(EtcdCluster cluster, EtcdMember evil, String version, String id, byte[] stream)
@@ -78,6 +136,10 @@ class ShieldTest {
         try (EvilMember member = new EvilMember(evil.urls().real(), version, id, stream)) {
             await().atMost(PATIENCE).until(() -> member.served() >= 2);
         }
+        assertWell(cluster);
+    }
+
+    private static void assertWell(EtcdCluster cluster) {
         assertThat(others(cluster)).allMatch(each -> each.process().isAlive());
         // If the member that was killed was the leader, the first write may come before the election.
         await().atMost(PATIENCE)

@@ -1,5 +1,7 @@
 package dev.rafthttp.server;
 
+import static dev.rafthttp.runtime.LogText.quoted;
+
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.Protocol;
@@ -104,7 +106,7 @@ final class ClusterGuard {
         String cluster = request.getHeader(Protocol.CLUSTER_ID);
         if (!config.clusterId().toString().equals(cluster)) {
             throw new RefusedException(
-                    Refusal.CLUSTER_ID_MISMATCH, "its cluster is " + shown(cluster) + ", ours " + config.clusterId());
+                    Refusal.CLUSTER_ID_MISMATCH, "its cluster is " + quoted(cluster) + ", ours " + config.clusterId());
         }
         return theirs;
     }
@@ -113,7 +115,7 @@ final class ClusterGuard {
     static void checkNotEncoded(HttpServletRequest request) throws RefusedException {
         for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
             if (!encoding.strip().equalsIgnoreCase("identity")) {
-                String why = "Content-Encoding " + shown(encoding) + ": expected a body that is not encoded";
+                String why = "Content-Encoding " + quoted(encoding) + ": expected a body that is not encoded";
                 throw new RefusedException(Refusal.BODY_ENCODED, why, why);
             }
         }
@@ -129,7 +131,7 @@ final class ClusterGuard {
         } catch (IllegalArgumentException e) {
             // WIRE: etcd panics here, and cuts the connection.
             throw new RefusedException(
-                    Refusal.INCOMPATIBLE_VERSION, header + " " + shown(text) + " is not major.minor.patch", e);
+                    Refusal.INCOMPATIBLE_VERSION, header + " " + quoted(text) + " is not major.minor.patch", e);
         }
     }
 
@@ -142,7 +144,7 @@ final class ClusterGuard {
     Peer streamSender(@Nullable String from, HttpServletRequest request) throws RefusedException {
         MemberId id = parse(from)
                 .orElseThrow(() ->
-                        new RefusedException(Refusal.INVALID_FROM, "its ID " + shown(from) + " is not a member ID"));
+                        new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(from) + " is not a member ID"));
         if (callback.isIdRemoved(id)) {
             throw new RefusedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
         }
@@ -155,7 +157,7 @@ final class ClusterGuard {
         String to = request.getHeader(Protocol.RAFT_TO);
         if (!config.memberId().toString().equals(to)) {
             throw new RefusedException(
-                    Refusal.TO_FIELD_MISMATCH, "it wants member " + shown(to) + ", but this is " + config.memberId());
+                    Refusal.TO_FIELD_MISMATCH, "it wants member " + quoted(to) + ", but this is " + config.memberId());
         }
         return peer.get();
     }
@@ -247,16 +249,14 @@ final class ClusterGuard {
      */
     Optional<Peer> postSender(HttpServletRequest request) throws RefusedException {
         String header = request.getHeader(Protocol.SERVER_FROM);
-        if (header == null) {
+        if (header == null && binding.templates().isEmpty()) {
             return Optional.empty();
         }
+        // Where certificates are bound to members, the name is needed now, so that no stranger's body is read.
         MemberId id = parse(header)
                 .orElseThrow(() ->
-                        new RefusedException(Refusal.INVALID_FROM, "its ID " + shown(header) + " is not a member ID"));
-        Peer peer = known(id, request);
-        StreamOrigin origin = origin(request);
-        refuseRivalOf(peer, origin, peer.rivalOfPost(origin));
-        return Optional.of(peer);
+                        new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
+        return Optional.of(known(id, request));
     }
 
     private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {
@@ -267,6 +267,8 @@ final class ClusterGuard {
         }
         Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
         checkCertificate(id, peer.urls().urls(), request);
+        StreamOrigin origin = origin(request);
+        refuseRivalOf(peer, origin, peer.rivalOfPost(origin));
         return peer;
     }
 
@@ -329,7 +331,7 @@ final class ClusterGuard {
             checkCertificate(id, urls, request);
             registry.introduced(id, header);
         } catch (IllegalArgumentException e) {
-            LOG.debug("member {} introduces itself with URLs {}: {}", id, shown(header), e.getMessage());
+            LOG.debug("member {} introduces itself with URLs {}: {}", id, quoted(header), e.getMessage());
         }
     }
 
@@ -360,7 +362,7 @@ final class ClusterGuard {
                     "refused {} {} from member {} at {} with {} \"{}\": {}; {} more since the last such line",
                     request.getMethod(),
                     request.getRequestURI(),
-                    shown(request.getHeader(Protocol.SERVER_FROM)),
+                    quoted(request.getHeader(Protocol.SERVER_FROM)),
                     request.getRemoteAddr(),
                     refused.status(),
                     refused.body(),
@@ -377,13 +379,6 @@ final class ClusterGuard {
         }
         String line = LogText.oneLine(header);
         return line.length() <= SHOWN_CHARACTERS ? line : line.substring(0, SHOWN_CHARACTERS) + "…";
-    }
-
-    private static String shown(@Nullable String text) {
-        if (text == null) {
-            return "(none)";
-        }
-        return text.length() <= SHOWN_CHARACTERS ? '"' + text + '"' : '"' + text.substring(0, SHOWN_CHARACTERS) + "\"…";
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.rafthttp.server;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.jetty.ContentReader;
 import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.peer.Peer;
@@ -19,16 +18,13 @@ import java.util.concurrent.Executor;
 final class PipelineServlet extends HttpServlet {
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
-    private final transient MemoryBudget posts;
 
     /** Goes on with long bodies. To read does not block, so more threads would only take the cores from the streams. */
     private final transient Executor readers;
 
-    /** @param posts the memory for the bodies of all posts, and for the messages of snapshots */
-    PipelineServlet(PeerEnvironment environment, ClusterGuard guard, MemoryBudget posts) {
+    PipelineServlet(PeerEnvironment environment, ClusterGuard guard) {
         this.environment = environment;
         this.guard = guard;
-        this.posts = posts;
         this.readers = new FewThreads(environment.executor(), 1);
     }
 
@@ -54,7 +50,7 @@ final class PipelineServlet extends HttpServlet {
                     sender,
                     Exchanges.open(request),
                     Exchanges.metaData(request),
-                    posts.open(),
+                    environment.received().shareOf(sender.map(Peer::id)).open(),
                     request.getContentLengthLong());
             new ContentReader(Exchanges.body(request), readers, post).start();
         } catch (RefusedException e) {

@@ -2,7 +2,6 @@ package dev.rafthttp.server;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.SnapshotReceiver;
-import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.PeerRegistry;
@@ -40,10 +39,9 @@ public final class RaftServlets {
      */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry, SnapshotReceiver snapshotReceiver) {
         this.guard = new ClusterGuard(environment, registry);
-        MemoryBudget posts = environment.received().share("by posts");
-        this.pipeline = new PipelineServlet(environment, guard, posts);
+        this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
-        this.snapshots = new SnapshotServlet(environment, guard, posts, snapshotReceiver);
+        this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
         this.answers = new MemberAnswers(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
         this.metrics = environment.metrics();

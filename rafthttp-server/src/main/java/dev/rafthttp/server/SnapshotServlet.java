@@ -13,6 +13,8 @@ import dev.rafthttp.peer.Refusal.Asked;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.FatalErrors;
+import dev.rafthttp.server.connector.SnapshotSlots;
+import dev.rafthttp.server.connector.Visitors;
 import dev.rafthttp.snapshot.SnapshotReceipt;
 import dev.rafthttp.store.SnapshotStoreException;
 import jakarta.servlet.AsyncContext;
@@ -37,15 +39,12 @@ final class SnapshotServlet extends HttpServlet {
 
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
-    private final transient MemoryBudget posts;
     private final transient SnapshotReceiver receiver;
     private final transient SnapshotSlots slots;
 
-    /** @param posts the memory for the messages of snapshots, and for the bodies of all other posts */
-    SnapshotServlet(PeerEnvironment environment, ClusterGuard guard, MemoryBudget posts, SnapshotReceiver receiver) {
+    SnapshotServlet(PeerEnvironment environment, ClusterGuard guard, SnapshotReceiver receiver) {
         this.environment = environment;
         this.guard = guard;
-        this.posts = posts;
         this.receiver = receiver;
         this.slots = new SnapshotSlots(environment.scheduler()::nanoTime);
     }
@@ -69,6 +68,9 @@ final class SnapshotServlet extends HttpServlet {
             AsyncContext exchange = Exchanges.open(request);
             taken.whenComplete((done, failure) -> answer(exchange, failure));
         } catch (RefusedException e) {
+            if (e.refusal() == Refusal.SNAPSHOT_NO_MESSAGE) {
+                Visitors.unusable(Exchanges.metaData(request));
+            }
             guard.refuse(request, response, e);
             RefusedBody.discard(request, response, environment);
         }
@@ -93,8 +95,11 @@ final class SnapshotServlet extends HttpServlet {
     private CompletionStage<Void> receive(HttpServletRequest request, Optional<Peer> sender)
             throws RefusedException, IOException {
         Optional<MemberId> peer = sender.map(Peer::id);
-        slots.take(peer);
-        MemoryBudget.Charge charge = posts.open();
+        Optional<String> noSlot = slots.take(peer);
+        if (noSlot.isPresent()) {
+            throw new RefusedException(Refusal.SNAPSHOTS_TOO_MANY, noSlot.get());
+        }
+        MemoryBudget.Charge charge = environment.received().shareOf(peer).open();
         try {
             CompletionStage<Void> taken = receive(newBody(request), charge, sender, request);
             return taken.whenComplete((done, failure) -> charge.close());

@@ -129,14 +129,17 @@ class MemberIdentityTest {
                 ask(one, three, from("POST " + Protocol.PUSH_MSGAPP_PATH, 2), new byte[0]),
                 ask(one, three, from("POST " + Protocol.PUSH_MESSAGE_PATH, 2), new byte[0]),
                 ask(one, three, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat),
-                ask(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),
-                ask(one, three, from("POST " + Protocol.SNAPSHOT_PATH, 2), posted),
-                ask(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted));
+                ask(one, three, from("POST " + Protocol.SNAPSHOT_PATH, 2), posted));
 
         assertThat(answers)
                 .allSatisfy(answer -> assertThat(answer)
                         .isEqualTo(
                                 REFUSED + "\ncertificate of another member (that of member 2 has the name localhost)"));
+        // Without a name in the head, the certificate could be checked only after the body has taken memory.
+        assertThat(List.of(
+                        ask(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),
+                        ask(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted)))
+                .containsOnly("HTTP/1.1 404 Not Found");
         assertThat(received).isEmpty();
         assertThat(refusals.warnings())
                 .anySatisfy(line -> assertThat(line)

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -427,6 +428,16 @@ class PipelineServletTest {
         member.close();
         member = new ReceivingMember();
         member.received.open().cover(member.received.maxBytes() - (1 << 20));
+
+        assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
+                .isEqualTo(503);
+    }
+
+    @Test
+    void shouldRefuseAPostWhenTheStreamsOfItsSenderHaveAllOfItsShare() throws Exception {
+        member.close();
+        member = new ReceivingMember();
+        member.received.shareOf(Optional.of(ReceivingMember.PEER)).open().cover(member.received.maxBytes() / 2);
 
         assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
                 .isEqualTo(503);

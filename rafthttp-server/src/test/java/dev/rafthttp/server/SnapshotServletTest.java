@@ -24,6 +24,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.server.ScriptedPeer.Answer;
 import dev.rafthttp.server.ScriptedPeer.Request;
+import dev.rafthttp.server.connector.SnapshotSlots;
 import dev.rafthttp.store.FileSnapshotStore;
 import dev.rafthttp.store.SnapshotStoreException;
 import java.io.IOException;

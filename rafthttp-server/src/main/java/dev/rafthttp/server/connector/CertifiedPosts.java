@@ -4,6 +4,8 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.jetty.RestOfBody;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.Refusal;
+import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.runtime.LogText;
 import dev.rafthttp.tls.MemberBinding;
 import java.net.URI;
 import java.security.cert.X509Certificate;
@@ -18,12 +20,17 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Refuses posts whose sender shows the certificate of another member. A relay needs this, because it passes posts on
  * with its own certificate. The member behind the relay therefore never sees the sender's. Any thread.
  */
 public final class CertifiedPosts extends Handler.Wrapper {
+    private static final Logger LOG = LoggerFactory.getLogger(CertifiedPosts.class);
+
+    private final LogLimiter refusals = new LogLimiter(System::nanoTime);
     private final MemberBinding binding;
     private final Function<MemberId, List<URI>> urls;
     private final Consumer<MemberId> impersonated;
@@ -49,6 +56,15 @@ public final class CertifiedPosts extends Handler.Wrapper {
         Optional<String> refusal = isPost ? refusal(request) : Optional.empty();
         if (refusal.isEmpty()) {
             return super.handle(request, response, callback);
+        }
+        long suppressed = refusals.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "refused a post from {} at {} because of its certificate: {}; {} more since the last such line",
+                    LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
+                    Request.getRemoteAddr(request),
+                    refusal.get(),
+                    suppressed);
         }
         response.setStatus(Refusal.CERTIFICATE_MISMATCH.status());
         Callback rest = RestOfBody.lingering(

@@ -14,13 +14,16 @@ import dev.rafthttp.sidecar.relay.forwarding.PostInspector;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /raft}, over sockets: passed on byte for byte, answered as the member answers, and counted. */
@@ -361,7 +364,7 @@ class PostTest extends RelayFixture {
     }
 
     @Test
-    void shouldCountTogetherWhenTheSenderIsNoMember() {
+    void shouldRefuseAndCountTogetherWhenTheSenderIsNoMember() {
         byte[] stranger = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(0x99)
@@ -371,13 +374,54 @@ class PostTest extends RelayFixture {
         try (RawConnection client = RawConnection.to(front)) {
             client.send(head("Content-Length: " + stranger.length).replace("X-Server-From: b", "X-Server-From: 99"))
                     .send(stranger);
-            try (RawConnection next = origin.accept()) {
-                next.head();
-                next.send("HTTP/1.1 204 No Content\n\n");
-            }
-            client.head();
+            assertThat(client.head()).startsWith("HTTP/1.1 404 ");
         }
         assertThat(relay.traffic().directions()).isEmpty();
         assertThat(relay.traffic().others().types()).containsOnlyKeys(MessageType.MsgHeartbeat);
+    }
+
+    /** The member does not answer in this test. So an answer is the relay's own. */
+    @ParameterizedTest
+    @CsvSource({
+        "post /raft, X-Server-From: b, 405",
+        "Post /raft/snapshot, X-Server-From: b, 405",
+        "POST /raft%2fsnapshot, X-Server-From: b, 404",
+        "POST /%72aft, X-Server-From: b, 404",
+        "GET /raft%2Fstream/message/b, X-Server-From: b, 404",
+        "GET /raft/stream%2fmessage/b, X-Server-From: b, 404",
+        "POST /raft, X-Server-Version: x, 412",
+        "POST /raft/snapshot, X-Min-Cluster-Version: 3.0, 412",
+        "POST /raft/snapshot, X-Server-From: 99, 404",
+        "POST /raft/snapshot, X-Server-From: a, 404",
+    })
+    void shouldRefuseARequestThatWouldReachTheMemberUnchecked(String line, String header, int status) {
+        try (RawConnection client = RawConnection.to(front)) {
+            client.send(line + " HTTP/1.1\nHost: a\n" + header + "\nContent-Length: " + MESSAGE.length + "\n\n")
+                    .send(MESSAGE);
+
+            assertThat(client.head()).startsWith("HTTP/1.1 " + status + " ");
+        }
+    }
+
+    @Test
+    void shouldPassAPostOnWhenStrangersHoldAllRequestsToOtherPaths() {
+        String lease = "POST /leases HTTP/1.1\nHost: a\nContent-Length: 1\n\n";
+        List<RawConnection> held = new ArrayList<>();
+        try {
+            for (int i = 0; i < 256; i++) {
+                held.add(RawConnection.to(front).send(lease));
+                held.add(origin.accept());
+            }
+            try (RawConnection stranger = RawConnection.to(front);
+                    RawConnection member = RawConnection.to(front)) {
+                assertThat(stranger.send(lease).head()).startsWith("HTTP/1.1 503 ");
+                member.send(withLength()).send(MESSAGE);
+                try (RawConnection next = origin.accept()) {
+                    assertThat(next.head()).startsWith("POST /raft ");
+                }
+            }
+        } finally {
+            held.forEach(RawConnection::close);
+        }
     }
 }

@@ -57,7 +57,7 @@ class RelayLoopTest {
     @Test
     void shouldAnswerThatThereIsALoopWhenARequestComesBack() {
         assertLoop("GET /version HTTP/1.1\nHost: a\n\n", new byte[0]);
-        assertLoop("POST /raft/snapshot HTTP/1.1\nHost: a\nContent-Length: 0\n\n", new byte[0]);
+        assertLoop("POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Length: 0\n\n", new byte[0]);
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgApp)
                 .setFrom(Relays.B.value())

@@ -94,7 +94,7 @@ class RelayOutOfMemoryTest {
                 Endpoint.of(
                         FRONT,
                         "POST /raft/snapshot" + FROM_PEER,
-                        vote,
+                        Relays.snapshotHead(),
                         "sidecar.relay.forwarding.PostInspector.peek",
                         200),
                 Endpoint.get(FRONT, "/version", "sidecar.relay.forwarding.RelayedRequest.<init>"),

@@ -190,8 +190,10 @@ class RelaySmallHeapTest {
                     each.getKey(), ends.stream().collect(Collectors.groupingBy(end -> end, Collectors.counting())));
         }
         assertThat(outcomes.get("post")).as("%s", outcomes).containsKey("503");
-        // Those that are not looked at pass.
-        assertThat(outcomes.get("snapshot")).as("%s", outcomes).containsKey("204");
+        assertThat(outcomes.get("snapshot"))
+                .as("%s", outcomes)
+                .containsKey("503")
+                .doesNotContainKey("204");
         assertThat(relay.log()).contains("no room in the heap");
 
         // More than the heap holds, one after the other.

@@ -4,12 +4,15 @@ import dev.rafthttp.fixture.FreeUrls;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.options.Limits;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.experiment.Experiment;
 import dev.rafthttp.sidecar.relay.standin.RelayMember;
 import dev.rafthttp.sidecar.relay.standin.Topology;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,5 +68,19 @@ public final class Relays {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** How the body of a snapshot from b to a begins: the length of its message, and the message. */
+    static byte[] snapshotHead() {
+        byte[] message = Message.newBuilder()
+                .setType(MessageType.MsgSnap)
+                .setFrom(B.value())
+                .setTo(A.value())
+                .build()
+                .toByteArray();
+        return ByteBuffer.allocate(Long.BYTES + message.length)
+                .putLong(message.length)
+                .put(message)
+                .array();
     }
 }

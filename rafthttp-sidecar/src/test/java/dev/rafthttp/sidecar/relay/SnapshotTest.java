@@ -1,16 +1,21 @@
 package dev.rafthttp.sidecar.relay;
 
+import static dev.rafthttp.sidecar.relay.Relays.snapshotHead;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.server.connector.SnapshotSlots;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -28,14 +33,6 @@ class SnapshotTest extends RelayFixture {
     private static final String HEAD =
             "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\nTransfer-Encoding: chunked\n\n";
 
-    private static byte[] head() {
-        byte[] message = MESSAGE.toByteArray();
-        return ByteBuffer.allocate(Long.BYTES + message.length)
-                .putLong(message.length)
-                .put(message)
-                .array();
-    }
-
     private static RawConnection chunk(RawConnection client, byte[] bytes) {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
     }
@@ -50,7 +47,7 @@ class SnapshotTest extends RelayFixture {
         try (RawConnection client = RawConnection.to(front)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
-                chunk(client, head());
+                chunk(client, snapshotHead());
                 assertThat(tap.body().findFirst().orElseThrow())
                         .contains("MsgSnap")
                         .contains("b → a");
@@ -65,7 +62,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldPassEachPieceOnAtOnceAndCountTheMessageWhenItComesByteForByte() {
-        byte[] head = head();
+        byte[] head = snapshotHead();
         try (RawConnection client = RawConnection.to(front)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
@@ -93,8 +90,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, head());
-                next.bytes(head().length);
+                chunk(client, snapshotHead());
+                next.bytes(snapshotHead().length);
                 client.reset();
                 assertThat(next.rest()).as("not the last chunk").doesNotContain("0\r\n");
             }
@@ -108,8 +105,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, head());
-                next.bytes(head().length);
+                chunk(client, snapshotHead());
+                next.bytes(snapshotHead().length);
                 next.reset();
             }
             assertThat(client.rest()).doesNotContain("HTTP/1.1 2");
@@ -148,8 +145,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, head());
-                next.bytes(head().length);
+                chunk(client, snapshotHead());
+                next.bytes(snapshotHead().length);
                 next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
                 assertThat(client.head()).startsWith("HTTP/1.1 500 ");
                 assertThat(client.text(4)).isEqualTo("full");
@@ -166,8 +163,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, head());
-                next.bytes(head().length);
+                chunk(client, snapshotHead());
+                next.bytes(snapshotHead().length);
                 next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
                 if (memberHangsUp) {
                     next.endOutput();
@@ -229,8 +226,8 @@ class SnapshotTest extends RelayFixture {
                 next.head();
                 next.send("HTTP/1.1 100 Continue\n\n");
                 assertThat(client.head()).startsWith("HTTP/1.1 100 ");
-                chunk(client, head()).send("0\n\n");
-                assertThat(next.chunks()).isEqualTo(head());
+                chunk(client, snapshotHead()).send("0\n\n");
+                assertThat(next.chunks()).isEqualTo(snapshotHead());
                 next.send("HTTP/1.1 204 No Content\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
@@ -290,18 +287,38 @@ class SnapshotTest extends RelayFixture {
         }
     }
 
-    @Test
-    void shouldCountADecodeErrorAndPassTheBodyOnWhenItsHeadIsNoMessage() {
+    /** Lengths of 1 TiB and of 2^64 - 1, bytes that are no message, and a message that does not end. */
+    @ParameterizedTest
+    @ValueSource(strings = {"000001000000000005", "ffffffffffffffff05", "0000000000000001ff", "000000000000000208"})
+    void shouldCountADecodeErrorAndNotHandOnASnapshotWhoseMessageCannotBeRead(String hex) {
         try (RawConnection client = RawConnection.to(front)) {
-            client.send(HEAD);
+            client.send(HEAD.replace("Transfer-Encoding: chunked", "Content-Length: 9"));
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, 5}).send("0\n\n");
-                assertThat(next.chunks()).hasSize(9);
-                next.send("HTTP/1.1 400 Bad Request\nContent-Length: 0\n\n");
+                client.send(HexFormat.of().parseHex(hex));
+
+                assertThat(client.head()).startsWith("HTTP/1.1 400 ");
+                assertThat(client.text(31)).isEqualTo("failed to decode raft message (");
+                assertThat(next.rest()).doesNotContain("\5");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 400 ");
         }
         assertThat(counts().undecodableSum()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldRefuseASnapshotWhenItsSenderUsesAllOfItsSlots() {
+        List<RawConnection> held = new ArrayList<>();
+        try {
+            for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
+                held.add(RawConnection.to(front).send(HEAD));
+                held.add(origin.accept());
+            }
+            try (RawConnection client = RawConnection.to(front)) {
+                assertThat(client.send(HEAD).head()).startsWith("HTTP/1.1 503 ");
+                assertThat(client.text(18)).isEqualTo("too many snapshots");
+            }
+        } finally {
+            held.forEach(RawConnection::close);
+        }
     }
 }

@@ -6,6 +6,7 @@ import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.client.connector.ClientTls;
 import dev.rafthttp.client.connector.PeerAddresses;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.TlsReloader;
@@ -15,6 +16,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.HttpClient;
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Passes a stand-in's requests, except the streams, on to the next hop, and the answers back; bodies pass as they arrive. It reads
- * {@code POST /raft} and the heads of snapshots, to count the messages.
+ * {@code POST /raft} and the heads of snapshots, to check and count the messages.
  *
  * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not answer, the sender's connection is
  * closed, as on a direct link: etcd would take a 502 for the member's own answer.
@@ -54,9 +56,13 @@ public final class Forwarder extends ProxyHandler.Reverse {
     /** Each other member's four pipeline workers and a snapshot, in clusters of any size. */
     private static final int MAX_CONNECTIONS = 1024;
 
+    /** Requests that bring no message, which anybody may send. The other connections are left to the members' posts. */
+    private static final int MAX_OTHERS = MAX_CONNECTIONS / 4;
+
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
+    private final Semaphore others = new Semaphore(MAX_OTHERS);
     private final QueuedThreadPool threads;
     private final Duration dialTimeout;
     private final String relay;
@@ -114,7 +120,11 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        if ((isPipeline(request) || isSnapshot(request)) && posts.answerEncoded(request, response, callback)) {
+        boolean isPost = isPipeline(request) || isSnapshot(request);
+        Optional<Refused> refused = RequestRules.check(request)
+                .or(() -> isPost ? posts.admit(request, isSnapshot(request)) : admitOther(request));
+        if (refused.isPresent()) {
+            posts.refuseBody(request, response, callback, refused.get());
             return true;
         }
         if (isPipeline(request)) {
@@ -123,6 +133,16 @@ public final class Forwarder extends ProxyHandler.Reverse {
             return true;
         }
         return super.handle(new RelayedRequest(request), response, callback);
+    }
+
+    private Optional<Refused> admitOther(Request request) {
+        if (!others.tryAcquire()) {
+            return Optional.of(new Refused(
+                    Refusal.TOO_MANY_CONNECTIONS,
+                    MAX_OTHERS + " requests that bring no message are under way already"));
+        }
+        Request.addCompletionListener(request, ended -> others.release());
+        return Optional.empty();
     }
 
     private static boolean isPipeline(Request request) {

@@ -21,15 +21,18 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
+import dev.rafthttp.server.connector.SnapshotSlots;
 import dev.rafthttp.server.connector.Visitors;
 import dev.rafthttp.sidecar.http.BodyType;
 import dev.rafthttp.sidecar.http.RefusedBody;
 import dev.rafthttp.sidecar.relay.faults.PostFaults;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;
 import dev.rafthttp.sidecar.relay.traffic.Traffic;
+import java.io.IOException;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.eclipse.jetty.client.ContentSourceRequestContent;
@@ -64,17 +67,18 @@ public final class PostInspector {
     private final int maxMessageBytes;
     private final FrameLimits frame;
     private final AccessLimits access;
-    private final MemoryBudget posts;
+    private final MemoryBudget received;
+    private final SnapshotSlots slots = new SnapshotSlots(System::nanoTime);
     private final PostFaults faults;
     private final Map<DropReason, LogLimiter> refusals = new EnumMap<>(DropReason.class);
+    private final Map<Refusal, LogLimiter> refusedRequests = new ConcurrentHashMap<>();
     private final LogLimiter undecodables = new LogLimiter(System::nanoTime);
     private final LogLimiter shortages = new LogLimiter(System::nanoTime);
 
     /**
      * @param removed whether a member has been removed from the cluster
      * @param limits for posts, the heads of snapshots, and senders
-     * @param received the memory for everything that all stand-ins receive. The posts to one
-     *     stand-in may take half of it
+     * @param received the memory for everything that all stand-ins receive. One sender may take half of it
      * @param faults made on purpose
      */
     public PostInspector(
@@ -97,7 +101,57 @@ public final class PostInspector {
         this.access = limits.access();
         this.maxMessageBytes = limits.heap().postBytes();
         this.frame = new FrameLimits(maxMessageBytes);
-        this.posts = received.share("by posts to member " + standsFor);
+        this.received = received;
+    }
+
+    /** Decides about a post by its head. A snapshot that is not refused has a slot until its request ends. */
+    Optional<Refused> admit(Request request, boolean isSnapshot) {
+        Optional<String> encoding = BodyType.encoding(request);
+        if (encoding.isPresent()) {
+            sender(request).undecodable();
+            return Optional.of(new Refused(
+                    Refusal.BODY_ENCODED,
+                    "Content-Encoding " + LogText.quoted(encoding.get()) + ": expected a body that is not encoded"));
+        }
+        if (!isSnapshot) {
+            return Optional.empty();
+        }
+        // The member gets the head of a snapshot before the relay has read its message.
+        Optional<MemberId> peer = namedPeer(request);
+        if (peer.isEmpty()) {
+            return Optional.of(new Refused(
+                    named(request).filter(removed).isPresent()
+                            ? Refusal.POST_FROM_REMOVED_MEMBER
+                            : Refusal.SENDER_NOT_FOUND,
+                    "the sender of a snapshot must name itself as another member of the cluster"));
+        }
+        Optional<String> noSlot = slots.take(peer);
+        if (noSlot.isEmpty()) {
+            Request.addCompletionListener(request, ended -> slots.free(peer));
+        }
+        return noSlot.map(why -> new Refused(Refusal.SNAPSHOTS_TOO_MANY, why));
+    }
+
+    private static Optional<MemberId> named(Request request) {
+        return Optional.ofNullable(request.getHeaders().get(Protocol.SERVER_FROM))
+                .flatMap(PostInspector::parse);
+    }
+
+    private Optional<MemberId> namedPeer(Request request) {
+        return named(request).filter(this::isPeer);
+    }
+
+    /** WIRE: etcd keeps every other sender as a remote, and posts to the URLs that the sender announces. */
+    private boolean isPeer(MemberId sender) {
+        return traffic.isKnown(sender) && !sender.equals(standsFor);
+    }
+
+    /** Opens the account of a request's memory, which is closed when the request ends, if not before. */
+    private MemoryBudget.Charge charge(Request request) {
+        MemoryBudget.Charge charge = received.shareOf(namedPeer(request)).open();
+        request.setAttribute(CHARGE, charge);
+        Request.addCompletionListener(request, ended -> charge.close());
+        return charge;
     }
 
     /**
@@ -110,9 +164,7 @@ public final class PostInspector {
             tooLarge(request, response, callback);
             return;
         }
-        MemoryBudget.Charge charge = posts.open();
-        request.setAttribute(CHARGE, charge);
-        Request.addCompletionListener(request, ended -> charge.close());
+        MemoryBudget.Charge charge = charge(request);
         BodyPace pace = new BodyPace(access, System::nanoTime);
         new BodyCollector(request, maxMessageBytes, charge, pace, new BodyCollector.Sink() {
                     @Override
@@ -150,6 +202,9 @@ public final class PostInspector {
 
                     @Override
                     public void broken(Throwable cause) {
+                        if (cause instanceof IOException) {
+                            log(request, new Refused(Refusal.POST_UNREADABLE, Failures.brief(cause)));
+                        }
                         // Jetty would log each sender that has gone, with its trace.
                         callback.failed(cause instanceof Error ? cause : new QuietException.Exception(cause));
                     }
@@ -165,32 +220,37 @@ public final class PostInspector {
     }
 
     private void tooLarge(Request request, Response response, Callback callback) {
-        refuseBody(request, response, callback, Refusal.POST_TOO_LARGE, "the limit is " + maxMessageBytes + " bytes");
-    }
-
-    /**
-     * Refuses a post whose body is encoded, because the relay cannot read it.
-     *
-     * @return false if it is not encoded
-     */
-    boolean answerEncoded(Request request, Response response, Callback callback) {
-        Optional<String> encoding = BodyType.encoding(request);
-        if (encoding.isEmpty()) {
-            return false;
-        }
-        String why =
-                "Content-Encoding \"" + LogText.oneLine(encoding.get()) + "\": expected a body that is not encoded";
-        undecodable(request, why);
-        refuseBody(request, response, callback, Refusal.BODY_ENCODED, why);
-        return true;
-    }
-
-    private void refuseBody(Request request, Response response, Callback callback, Refusal refusal, String why) {
-        refuse(
+        refuseBody(
+                request,
                 response,
-                RefusedBody.lingering(request, response, callback),
-                refusal.status(),
-                refusal.words() + " (" + why + ")");
+                callback,
+                new Refused(Refusal.POST_TOO_LARGE, "the limit is " + maxMessageBytes + " bytes"));
+    }
+
+    /** Refuses a request whose body has not been read to its end. */
+    void refuseBody(Request request, Response response, Callback callback, Refused refused) {
+        log(request, refused);
+        Refusal refusal = refused.refusal();
+        if (refusal == Refusal.METHOD_NOT_ALLOWED) {
+            response.getHeaders().put(HttpHeader.ALLOW, "POST");
+        }
+        refuse(response, RefusedBody.lingering(request, response, callback), refusal.status(), refused.line());
+    }
+
+    private void log(Request request, Refused refused) {
+        long suppressed = refusedRequests
+                .computeIfAbsent(refused.refusal(), any -> new LogLimiter(System::nanoTime))
+                .acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "refused a request from {} at {} to the stand-in of member {} with \"{}\": {}; {} more since the last such line",
+                    LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
+                    Request.getRemoteAddr(request),
+                    standsFor,
+                    refused.refusal().words(),
+                    refused.why(),
+                    suppressed);
+        }
     }
 
     private void noRoom(Request request, Response response, Callback callback, Throwable cause) {
@@ -230,36 +290,35 @@ public final class PostInspector {
 
     /** A snapshot's body, whose message is inspected while the body passes. */
     ContentSourceRequestContent peek(Request request) {
+        MemoryBudget.Charge charge = charge(request);
         return new ContentSourceRequestContent(
                 new SnapshotHead(
                         request,
                         maxMessageBytes,
-                        head -> passes(request, head),
-                        reason -> undecodable(request, reason)),
+                        charge,
+                        new BodyPace(access, System::nanoTime),
+                        head -> passes(request, head, charge),
+                        refused -> notInspected(request, refused)),
                 request.getHeaders().get(HttpHeader.CONTENT_TYPE));
     }
 
-    /**
-     * Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no answer. One whose message
-     * cannot be decoded may, because the member itself refuses it.
-     */
-    private boolean passes(Request request, ByteString head) {
-        Refusal refusal;
-        try (MemoryBudget.Charge charge = posts.open()) {
-            refusal = inspect(request, head, charge, true);
-        } catch (NoRoomException e) {
-            // The snapshot passes without being inspected.
-            undecodable(request, e.getMessage());
-            return true;
+    /** Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no answer. */
+    private boolean passes(Request request, ByteString head, MemoryBudget.Charge charge) {
+        Refusal refusal = inspect(request, head, charge, true);
+        if (refusal != null) {
+            request.setAttribute(
+                    REFUSAL,
+                    new Refused(
+                            refusal == Refusal.POST_NO_MESSAGE ? Refusal.SNAPSHOT_NO_MESSAGE : refusal,
+                            "a snapshot's message of " + head.size() + " bytes"));
         }
-        if (request.getAttribute(TAKEN) != null) {
-            return false;
-        }
-        if (refusal == null || refusal == Refusal.POST_NO_MESSAGE) {
-            return true;
-        }
-        request.setAttribute(REFUSAL, refusal);
-        return false;
+        return refusal == null && request.getAttribute(TAKEN) == null;
+    }
+
+    private void notInspected(Request request, Refused refused) {
+        sender(request).undecodable();
+        Visitors.unusable(request.getConnectionMetaData());
+        request.setAttribute(REFUSAL, refused);
     }
 
     /**
@@ -268,10 +327,10 @@ public final class PostInspector {
      * @return false if the request failed for another reason
      */
     boolean answerRefused(Request request, Response response, Callback callback) {
-        if (!(request.getAttribute(REFUSAL) instanceof Refusal refusal)) {
+        if (!(request.getAttribute(REFUSAL) instanceof Refused refused)) {
             return false;
         }
-        refuse(response, RefusedBody.lingering(request, response, callback), refusal);
+        refuseBody(request, response, callback, refused);
         return true;
     }
 
@@ -306,7 +365,10 @@ public final class PostInspector {
             Refusal refusal = refused(request, message, traffic.of(from, standsFor), reason);
             return removed.test(from) ? Refusal.POST_FROM_REMOVED_MEMBER : refusal;
         }
-        if (traffic.isKnown(from) && !Visitors.isRoomFor(from, request.getConnectionMetaData())) {
+        if (!isPeer(from)) {
+            return refused(request, message, traffic.others(), DropReason.UNKNOWN_PEER);
+        }
+        if (!Visitors.isRoomFor(from, request.getConnectionMetaData())) {
             return Refusal.TOO_MANY_CONNECTIONS;
         }
         DirectionCounts counts = traffic.of(from, standsFor);
@@ -332,7 +394,7 @@ public final class PostInspector {
                     message.getType(),
                     Long.toHexString(message.getFrom()),
                     Long.toHexString(message.getTo()),
-                    request.getHeaders().get(Protocol.SERVER_FROM),
+                    LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
                     standsFor,
                     reason.label(),
@@ -354,13 +416,12 @@ public final class PostInspector {
     }
 
     private void undecodable(Request request, String reason) {
-        String from = request.getHeaders().get(Protocol.SERVER_FROM);
-        sender(from).undecodable();
+        sender(request).undecodable();
         long suppressed = undecodables.acquire();
         if (suppressed >= 0) {
             LOG.warn(
                     "a post from {} at {} to the stand-in of member {} has {}; {} more since the last such line",
-                    from,
+                    LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
                     standsFor,
                     reason,
@@ -368,10 +429,8 @@ public final class PostInspector {
         }
     }
 
-    private DirectionCounts sender(@Nullable String hex) {
-        return hex == null
-                ? traffic.others()
-                : parse(hex).map(id -> traffic.of(id, standsFor)).orElseGet(traffic::others);
+    private DirectionCounts sender(Request request) {
+        return named(request).map(id -> traffic.of(id, standsFor)).orElseGet(traffic::others);
     }
 
     /** There is a connection to the next hop. From now on a part of the message may have been written to it. */

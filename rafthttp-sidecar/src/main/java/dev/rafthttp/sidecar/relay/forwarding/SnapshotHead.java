@@ -1,6 +1,10 @@
 package dev.rafthttp.sidecar.relay.forwarding;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.jetty.BodyPace;
+import dev.rafthttp.peer.Refusal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -10,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot's body that passes the relay. Only its head is inspected: u64 length, Message. The database after it is
- * neither kept nor copied. If the message is refused, the body fails before the next hop has the whole message, and the
- * rest can be read from the source. Called by one thread at a time.
+ * neither kept nor copied. If the message is refused or cannot be inspected, the body fails before the next hop has the
+ * whole message, and the rest can be read from the source. A body that arrives too slowly fails too. Called by one thread
+ * at a time.
  */
 final class SnapshotHead implements Content.Source {
     private static final int INITIAL_BYTES = 256;
@@ -19,10 +24,13 @@ final class SnapshotHead implements Content.Source {
     private final Content.Source source;
     private final int maxBytes;
     private final Predicate<ByteString> found;
-    private final Consumer<String> broken;
+    private final Consumer<Refused> broken;
+    private final MemoryBudget.Charge charge;
+    private final BodyPace pace;
 
     private final ByteBuffer length = ByteBuffer.allocate(Long.BYTES);
     private ByteString.Output message = ByteString.newOutput(INITIAL_BYTES);
+    private boolean waits;
     private boolean over;
     private boolean refused;
 
@@ -36,13 +44,22 @@ final class SnapshotHead implements Content.Source {
     }
 
     /**
-     * @param maxBytes the largest message that is inspected
+     * @param maxBytes the largest message that may pass
+     * @param charge pays for the message; closed when the message has passed or was refused
      * @param found takes the message's bytes, and says whether the message may pass
      * @param broken takes the reason if there is no message to inspect
      */
-    SnapshotHead(Content.Source source, int maxBytes, Predicate<ByteString> found, Consumer<String> broken) {
+    SnapshotHead(
+            Content.Source source,
+            int maxBytes,
+            MemoryBudget.Charge charge,
+            BodyPace pace,
+            Predicate<ByteString> found,
+            Consumer<Refused> broken) {
         this.source = source;
         this.maxBytes = maxBytes;
+        this.charge = charge;
+        this.pace = pace;
         this.found = found;
         this.broken = broken;
     }
@@ -52,18 +69,40 @@ final class SnapshotHead implements Content.Source {
         if (refused) {
             return Content.Chunk.from(new RefusedException());
         }
-        Content.Chunk chunk = source.read();
-        if (chunk != null && !over && !Content.Chunk.isFailure(chunk)) {
-            look(chunk.getByteBuffer().slice());
-            if (!over && chunk.isLast()) {
-                end("a body that ends within its head");
-            }
-            if (refused) {
-                chunk.release();
-                return Content.Chunk.from(new RefusedException());
-            }
+        if (!waits) {
+            // The time since the last piece was the next hop's.
+            pace.waits();
         }
-        return chunk;
+        Content.Chunk chunk = source.read();
+        waits = chunk == null;
+        if (chunk == null || Content.Chunk.isFailure(chunk)) {
+            return chunk;
+        }
+        try {
+            check(chunk);
+            return chunk;
+        } catch (IOException e) {
+            chunk.release();
+            return Content.Chunk.from(e);
+        }
+    }
+
+    private void check(Content.Chunk chunk) throws IOException {
+        pace.arrived(chunk.remaining());
+        if (over) {
+            return;
+        }
+        try {
+            look(chunk.getByteBuffer().slice());
+        } catch (NoRoomException | OutOfMemoryError e) {
+            refuse(Refusal.SNAPSHOT_NO_ROOM, String.valueOf(e.getMessage()));
+        }
+        if (!over && chunk.isLast()) {
+            refuse(Refusal.SNAPSHOT_NO_MESSAGE, "the body ends within its message");
+        }
+        if (refused) {
+            throw new RefusedException();
+        }
     }
 
     private void look(ByteBuffer arrived) {
@@ -75,44 +114,31 @@ final class SnapshotHead implements Content.Source {
         }
         long announced = length.getLong(0);
         if (Long.compareUnsigned(announced, maxBytes) > 0) {
-            end("a message of " + Long.toUnsignedString(announced) + " bytes, above the limit of " + maxBytes);
+            // WIRE: etcd before 3.6.14 allocates what is announced, and its process ends if it cannot.
+            refuse(
+                    Refusal.SNAPSHOT_NO_MESSAGE,
+                    "a message of " + Long.toUnsignedString(announced) + " bytes, above the limit of " + maxBytes);
             return;
         }
-        try {
-            byte[] bytes = new byte[Math.min(arrived.remaining(), (int) announced - message.size())];
-            arrived.get(bytes);
-            message.write(bytes, 0, bytes.length);
-        } catch (OutOfMemoryError e) {
-            noRoom(announced);
-            return;
-        }
+        byte[] bytes = new byte[Math.min(arrived.remaining(), (int) announced - message.size())];
+        charge.cover((long) message.size() + bytes.length);
+        arrived.get(bytes);
+        message.write(bytes, 0, bytes.length);
         if (message.size() == announced) {
-            over = true;
-            refused = !passes(announced);
+            end(found.test(message.toByteString()));
         }
     }
 
-    private boolean passes(long bytes) {
-        try {
-            return found.test(message.toByteString());
-        } catch (OutOfMemoryError e) {
-            noRoom(bytes);
-            return true;
-        } finally {
-            message = ByteString.newOutput(0);
-        }
+    private void refuse(Refusal refusal, String why) {
+        end(false);
+        broken.accept(new Refused(refusal, why));
     }
 
-    /** The snapshot passes without being inspected. */
-    private void noRoom(long bytes) {
-        message = ByteString.newOutput(0);
-        end("a message of " + bytes + " bytes, for which the heap of "
-                + Runtime.getRuntime().maxMemory() + " bytes has no room");
-    }
-
-    private void end(String reason) {
+    private void end(boolean passes) {
         over = true;
-        broken.accept(reason);
+        refused = !passes;
+        message = ByteString.newOutput(0);
+        charge.close();
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.options.Limits;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.sidecar.events.EventLog;
 import dev.rafthttp.sidecar.faults.FaultInjector;
@@ -234,6 +235,7 @@ public final class StandIns implements AutoCloseable {
     /** Passes messages from one stand-in's streams to the streams of another stand-in. */
     private final class Crossing implements RaftCallback {
         private final MemberId standsFor;
+        private final LogLimiter malformed = new LogLimiter(System::nanoTime);
         private final LogLimiter snapshots = new LogLimiter(System::nanoTime);
 
         /** The way from a sender's stream to its stand-in. */
@@ -262,8 +264,24 @@ public final class StandIns implements AutoCloseable {
         /** The sender decides, not the message's {@code from}, because members pass on proposals of others. */
         @Override
         public CompletionStage<Void> process(Message message, MemberId sender) {
+            if (message.getType() == MessageType.MsgApp && WireTypes.areWrong(message)) {
+                dropMalformed(sender);
+                return TAKEN;
+            }
             traffic.tap().saw(message);
             return way.apply(message, sender);
+        }
+
+        private void dropMalformed(MemberId sender) {
+            traffic.of(sender, standsFor).dropped(MessageType.MsgApp, "malformed");
+            long suppressed = malformed.acquire();
+            if (suppressed >= 0) {
+                LOG.warn(
+                        "dropped MsgApp from member {} to member {}, because a field has the wrong wire type; {} more since the last such line",
+                        sender,
+                        standsFor,
+                        suppressed);
+            }
         }
 
         private CompletionStage<Void> send(Message message, MemberId sender) {

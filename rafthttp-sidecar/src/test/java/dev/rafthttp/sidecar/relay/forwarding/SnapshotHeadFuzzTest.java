@@ -3,9 +3,12 @@ package dev.rafthttp.sidecar.relay.forwarding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.fixture.Cost;
 import dev.rafthttp.fixture.FuzzCorpus;
 import dev.rafthttp.fixture.Pieces;
+import dev.rafthttp.jetty.BodyPace;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -34,11 +37,13 @@ public class SnapshotHeadFuzzTest {
 
     private static void check(byte[] input) {
         List<ByteString> found = new ArrayList<>();
-        List<String> broken = new ArrayList<>();
+        List<Refused> broken = new ArrayList<>();
         // One half of all messages may not pass.
         SnapshotHead head = new SnapshotHead(
                 new Body(input),
                 LIMIT,
+                MemoryBudget.unlimited().open(),
+                new BodyPace(AccessLimits.OF_JVM, () -> 0),
                 message -> {
                     found.add(message);
                     return message.size() % 2 == 0;
@@ -58,7 +63,11 @@ public class SnapshotHeadFuzzTest {
         }
 
         assertThat(found.size() + broken.size()).isEqualTo(1);
-        if (!found.isEmpty()) {
+        if (found.isEmpty()) {
+            assertThat(isRefused)
+                    .as("whether what was not inspected is refused")
+                    .isTrue();
+        } else {
             int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());
             assertThat(found.get(0).toByteArray()).isEqualTo(Arrays.copyOfRange(input, Long.BYTES, end));
             assertThat(isRefused).isEqualTo(found.get(0).size() % 2 != 0);

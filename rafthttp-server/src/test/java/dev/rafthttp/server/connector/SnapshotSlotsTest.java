@@ -1,10 +1,8 @@
-package dev.rafthttp.server;
+package dev.rafthttp.server.connector;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.peer.Refusal;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -20,44 +18,40 @@ class SnapshotSlotsTest {
     }
 
     private void assertRefused(Optional<MemberId> peer, String why) {
-        assertThatThrownBy(() -> slots.take(peer))
-                .hasMessageContaining(why)
-                .isInstanceOfSatisfying(
-                        RefusedException.class,
-                        refused -> assertThat(refused.refusal()).isEqualTo(Refusal.SNAPSHOTS_TOO_MANY));
+        assertThat(slots.take(peer).orElseThrow()).contains(why);
     }
 
     @Test
-    void shouldLeaveSlotsToOthersWhenOneSenderHasAllOfItsOwn() throws RefusedException {
+    void shouldLeaveSlotsToOthersWhenOneSenderHasAllOfItsOwn() {
         for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
-            slots.take(NAMELESS);
+            assertThat(slots.take(NAMELESS)).isEmpty();
         }
 
         assertRefused(NAMELESS, "8 snapshots are being received from senders without a name already");
-        slots.take(peer(1));
+        assertThat(slots.take(peer(1))).isEmpty();
         slots.free(NAMELESS);
-        slots.take(NAMELESS);
+        assertThat(slots.take(NAMELESS)).isEmpty();
     }
 
     @Test
-    void shouldRefuseEverybodyWhenAllSlotsAreTaken() throws RefusedException {
+    void shouldRefuseEverybodyWhenAllSlotsAreTaken() {
         for (int i = 0; i < SnapshotSlots.ALL; i++) {
-            slots.take(peer(1 + i / SnapshotSlots.PER_SENDER));
+            assertThat(slots.take(peer(1 + i / SnapshotSlots.PER_SENDER))).isEmpty();
         }
 
         assertRefused(peer(100), "32 snapshots are being received already");
     }
 
     @Test
-    void shouldRefuseASenderThatBeginsTooOften() throws RefusedException {
+    void shouldRefuseASenderThatBeginsTooOften() {
         for (int i = 0; i < SnapshotSlots.IN_A_ROW; i++) {
-            slots.take(peer(1));
+            assertThat(slots.take(peer(1))).isEmpty();
             slots.free(peer(1));
         }
         assertRefused(peer(1), "more than one snapshot per second comes from peer 1");
 
         nanos.addAndGet(SnapshotSlots.INTERVAL_NANOS);
-        slots.take(peer(1));
+        assertThat(slots.take(peer(1))).isEmpty();
         slots.free(peer(1));
         assertRefused(peer(1), "more than one");
     }
