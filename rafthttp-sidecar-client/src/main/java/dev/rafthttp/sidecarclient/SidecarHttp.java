@@ -77,7 +77,7 @@ public final class SidecarHttp implements AutoCloseable {
         QueuedThreadPool threads = new QueuedThreadPool(THREADS);
         threads.setName("sidecar-http");
         threads.setDaemon(true);
-        ClientConnector connector = new ClientConnector();
+        ClientConnector connector = new LocalConnector();
         connector.setSelectors(1);
         connector.setExecutor(threads);
         trusted.map(FollowedCa::new).ifPresent(connector::setSslContextFactory);

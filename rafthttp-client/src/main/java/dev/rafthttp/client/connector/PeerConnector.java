@@ -2,6 +2,7 @@ package dev.rafthttp.client.connector;
 
 import dev.rafthttp.jetty.ReadyEndPoint;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.SelfConnection;
 import dev.rafthttp.tls.MemberBinding;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -169,6 +170,11 @@ final class PeerConnector extends ClientConnector {
     @Override
     protected SelectorManager newSelectorManager() {
         return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
+            @Override
+            protected boolean doFinishConnect(SelectableChannel channel) throws IOException {
+                return SelfConnection.finishConnect((SocketChannel) channel);
+            }
+
             @Override
             public void connectionOpened(Connection connection, @Nullable Object context) {
                 // Jetty gives the connection to a request that waits, if there is one.

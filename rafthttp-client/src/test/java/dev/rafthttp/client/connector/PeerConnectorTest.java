@@ -1,12 +1,19 @@
 package dev.rafthttp.client.connector;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.fixture.FreeUrls;
 import dev.rafthttp.tls.MemberBinding;
+import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -56,15 +63,8 @@ class PeerConnectorTest {
     /** While its network is down, a member dials several times per second, perhaps for days. */
     @Test
     void shouldForgetASocketWhenTheSystemRefusesToConnectItAtOnce() {
-        CompletableFuture<Connection> outcome = new CompletableFuture<>();
-        Map<String, Object> context = new HashMap<>();
-        context.put(Transport.CONTEXT_KEY, Transport.TCP_IP);
-        context.put(ClientConnector.CONNECTION_PROMISE_CONTEXT_KEY, Promise.from(outcome));
-
         // TCP knows no route to a multicast address.
-        connector.connect(new InetSocketAddress("224.0.0.1", 2380), context);
-
-        assertThat(outcome).isCompletedExceptionally();
+        assertThat(connect(new InetSocketAddress("224.0.0.1", 2380))).isCompletedExceptionally();
         assertThat(connector.sockets()).isZero();
     }
 
@@ -77,5 +77,30 @@ class PeerConnectorTest {
 
         assertThat(tls.newSSLEngine("peer", 443).getSSLParameters().getEndpointIdentificationAlgorithm())
                 .isEqualTo("HTTPS");
+    }
+
+    /** The system chooses the dialled port for one socket in some thousands. Here the test chooses it. */
+    @Test
+    void shouldLeaveThePortToItsOwnerWhenASocketReachesItself() {
+        InetSocketAddress peer = new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), FreeUrls.next().getPort());
+        connector.setBindAddress(peer);
+
+        assertThat(connect(peer))
+                .failsWithin(Duration.ofMinutes(1))
+                .withThrowableThat()
+                .withCauseInstanceOf(ConnectException.class);
+
+        await().untilAsserted(() -> assertThatCode(() -> new ServerSocket(peer.getPort(), 1, peer.getAddress()).close())
+                .doesNotThrowAnyException());
+    }
+
+    private CompletableFuture<Connection> connect(InetSocketAddress address) {
+        CompletableFuture<Connection> outcome = new CompletableFuture<>();
+        Map<String, Object> context = new HashMap<>();
+        context.put(Transport.CONTEXT_KEY, Transport.TCP_IP);
+        context.put(ClientConnector.CONNECTION_PROMISE_CONTEXT_KEY, Promise.from(outcome));
+        connector.connect(address, context);
+        return outcome;
     }
 }

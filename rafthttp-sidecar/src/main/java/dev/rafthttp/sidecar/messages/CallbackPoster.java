@@ -7,6 +7,7 @@ import dev.rafthttp.runtime.Backoff;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecar.http.Json;
 import dev.rafthttp.sidecarclient.FollowedCa;
+import dev.rafthttp.sidecarclient.LocalConnector;
 import dev.rafthttp.tls.TrustedCa;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -88,7 +89,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         this.inbox = inbox;
         this.wholePostMillis = wholePostMillis;
         this.token = token;
-        ClientConnector connector = new ClientConnector();
+        ClientConnector connector = new LocalConnector();
         trusted.map(FollowedCa::new).ifPresent(connector::setSslContextFactory);
         http = new AnyHostClient(new HttpClientTransportOverHTTP(connector));
     }
