@@ -7,9 +7,15 @@ import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
+import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +59,7 @@ public record Logs(boolean json, String level) {
         stderr.setName("stderr");
         stderr.setTarget("System.err");
         stderr.setEncoder(encoder);
+        stderr.addFilter(new JettyWarnings(System::nanoTime));
         stderr.start();
         root.addAppender(stderr);
         Level chosen = Level.toLevel(level);
@@ -122,6 +129,30 @@ public record Logs(boolean json, String level) {
                     .replaceAll(control ->
                             "\\\\u%04x".formatted((int) control.group().charAt(0)))
                     .getBytes(StandardCharsets.UTF_8);
+        }
+    }
+
+    /**
+     * Limits the warnings of each of Jetty's loggers, as this project limits its own. Jetty warns of every request with a bad
+     * or a second {@code Host}, and quotes it, so a stranger could fill the log. Any thread.
+     */
+    static final class JettyWarnings extends Filter<ILoggingEvent> {
+        private final LongSupplier nanoTime;
+        private final Map<String, LogLimiter> limiters = new ConcurrentHashMap<>();
+
+        JettyWarnings(LongSupplier nanoTime) {
+            this.nanoTime = nanoTime;
+        }
+
+        @Override
+        public FilterReply decide(ILoggingEvent line) {
+            String logger = line.getLoggerName();
+            boolean isSuppressed = line.getLevel().equals(Level.WARN)
+                    && logger.startsWith("org.eclipse.jetty.")
+                    && limiters.computeIfAbsent(logger, any -> new LogLimiter(nanoTime))
+                                    .acquire()
+                            < 0;
+            return isSuppressed ? FilterReply.DENY : FilterReply.NEUTRAL;
         }
     }
 }

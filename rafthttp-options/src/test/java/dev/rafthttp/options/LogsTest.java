@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -80,5 +82,19 @@ class LogsTest {
                         .get("formattedMessage")
                         .getAsString())
                 .isEqualTo("peer " + STRANGE);
+    }
+
+    @Test
+    void shouldLimitTheWarningsOfEachOfJettysLoggersAndOfNoOther() {
+        Logs.JettyWarnings filter = new Logs.JettyWarnings(() -> 0);
+        String parser = "org.eclipse.jetty.http.HttpParser";
+        String hosts = "org.eclipse.jetty.util.HostPort";
+
+        assertThat(Stream.of(parser, parser, hosts, "ours", "ours").filter(logger -> {
+                    LoggingEvent warning = event("a second Host");
+                    warning.setLoggerName(logger);
+                    return filter.decide(warning) != FilterReply.DENY;
+                }))
+                .containsExactly(parser, hosts, "ours", "ours");
     }
 }
