@@ -114,7 +114,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     /** Looks at the folder each time, because whoever reads a database may delete it without this store. */
     private void checkRoom() throws IOException {
         FileStore disk = Files.getFileStore(folder);
-        long keptFree = Math.min(disk.getTotalSpace() / SHARE_KEPT_FREE, MOST_KEPT_FREE);
+        long keptFree = keptFree(disk);
         if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {
             throw new IOException("no room for a database: " + disk.getUsableSpace() + " bytes are free on the disk of "
                     + folder + ", of which " + keptFree + " stay free");
@@ -126,6 +126,20 @@ public final class FileSnapshotStore implements SnapshotStore {
                         "no room for a database: " + folder + " has " + stored + " of at most " + maxBytes + " bytes");
             }
         }
+    }
+
+    private static long keptFree(FileStore disk) throws IOException {
+        return Math.min(disk.getTotalSpace() / SHARE_KEPT_FREE, MOST_KEPT_FREE);
+    }
+
+    /**
+     * How many more bytes the disk and the quota allow now; 0 or more.
+     *
+     * @throws IOException if the folder cannot be read
+     */
+    public long freeBytes() throws IOException {
+        FileStore disk = Files.getFileStore(folder);
+        return Math.max(0, Math.min(disk.getUsableSpace() - keptFree(disk), maxBytes - storedBytes()));
     }
 
     private long storedBytes() throws IOException {

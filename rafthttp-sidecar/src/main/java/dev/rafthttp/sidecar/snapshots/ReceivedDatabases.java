@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -45,7 +46,7 @@ public final class ReceivedDatabases implements SnapshotReceiver {
         // The claim comes first, so that the file stays if the node deletes the earlier snapshot meanwhile.
         claim(term, index, snapshot.getFrom());
         try {
-            store(term, index, database);
+            store(term, index, snapshot.getFrom(), database);
             return callback.process(snapshot).whenComplete((taken, failure) -> {
                 if (failure != null) {
                     giveBack(term, index, failure);
@@ -57,12 +58,32 @@ public final class ReceivedDatabases implements SnapshotReceiver {
         }
     }
 
-    private void store(long term, long index, InputStream database) throws SnapshotStoreException {
+    private void store(long term, long index, long sender, InputStream database) throws SnapshotStoreException {
         try {
+            checkShare(sender);
             store.save(term, index, database);
         } catch (IOException e) {
             throw new SnapshotStoreException(e);
         }
+    }
+
+    /** A member whose databases take more than is left gets no further one, so that there is room for the next leader's. */
+    private void checkShare(long sender) throws IOException {
+        long stored = filesOf(sender).stream()
+                .mapToLong(file -> file.toFile().length())
+                .sum();
+        long free = store.freeBytes();
+        if (stored > free) {
+            throw new IOException("no room for a database: the node has not deleted " + stored + " bytes from member "
+                    + Long.toHexString(sender) + ", and the last " + free + " bytes are kept for other members");
+        }
+    }
+
+    private synchronized List<Path> filesOf(long sender) {
+        return claims.entrySet().stream()
+                .filter(each -> each.getValue().sender == sender)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private void giveBack(long term, long index, Throwable cause) {

@@ -116,4 +116,24 @@ class ReceivedDatabasesTest {
 
         assertGoneWithOneDelete(databases);
     }
+
+    @Test
+    void shouldKeepRoomForOthersWhenOneMemberSendsDatabasesWithoutEnd() throws Exception {
+        ReceivedDatabases databases =
+                new ReceivedDatabases(new FileSnapshotStore(folder, 350), new RecordingCallback());
+        databases.receive(snapshot(0xa, 1), database());
+        databases.receive(snapshot(0xa, 2), database());
+
+        assertThatThrownBy(() -> databases.receive(snapshot(0xa, 3), database()))
+                .hasMessageEndingWith("200 bytes from member a, and the last 150 bytes are kept for other members");
+
+        databases.receive(snapshot(0xb, 3), database());
+        assertThat(databases.path(TERM, 3)).hasSize(100);
+    }
+
+    private static Message snapshot(long from, long index) {
+        Message.Builder message = SNAPSHOT.toBuilder().setFrom(from);
+        message.getSnapshotBuilder().getMetadataBuilder().setIndex(index);
+        return message.build();
+    }
 }
