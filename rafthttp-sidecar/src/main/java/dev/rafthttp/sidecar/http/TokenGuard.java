@@ -23,10 +23,14 @@ final class TokenGuard extends Handler.Wrapper {
         this.token = token;
     }
 
+    /** Whether anybody may send a request. */
+    static boolean isPublic(Request request) {
+        return PUBLIC.contains(Request.getPathInContext(request));
+    }
+
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        if (PUBLIC.contains(Request.getPathInContext(request))
-                || token.isCarriedBy(request.getHeaders().get(HttpHeader.AUTHORIZATION))) {
+        if (isPublic(request) || token.isCarriedBy(request.getHeaders().get(HttpHeader.AUTHORIZATION))) {
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Bearer");

@@ -27,7 +27,8 @@ final class UserRoom extends Handler.Wrapper {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        if (Visitors.isRoomFor(USER, request.getConnectionMetaData())) {
+        // A request that needs no token does not make its sender a user.
+        if (TokenGuard.isPublic(request) || Visitors.isRoomFor(USER, request.getConnectionMetaData())) {
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");

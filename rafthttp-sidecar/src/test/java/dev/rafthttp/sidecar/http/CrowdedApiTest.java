@@ -98,4 +98,20 @@ class CrowdedApiTest {
         assertThat(refused.body()).contains("/last has 2 readers already");
         assertThat(get("/").statusCode()).isEqualTo(200);
     }
+
+    @Test
+    void shouldKeepTheConnectionOfAUserWhenOthersAskForWhatNeedsNoToken() throws Exception {
+        String request = "GET /status HTTP/1.1\r\nHost: localhost\r\n";
+        open(1, request + "\r\n");
+        Socket user = crowd.get(0);
+        assertThat(user.getInputStream().read()).isEqualTo('H');
+
+        for (int i = 1; i <= 2 * CONNECTIONS; i++) {
+            open(1, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            assertThat(crowd.get(i).getInputStream().read()).isEqualTo('H');
+        }
+
+        user.getOutputStream().write((request + "Connection: close\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+        assertThat(user.getInputStream()).asString(StandardCharsets.US_ASCII).contains("HTTP/1.1 200 ");
+    }
 }
