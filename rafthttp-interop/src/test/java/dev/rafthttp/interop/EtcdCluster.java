@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
 /** Real etcd members that form a cluster over a wiring, and what one asks such a cluster. */
@@ -126,8 +127,7 @@ final class EtcdCluster implements AutoCloseable {
 
     /** A member's ID, as it says itself; one that has just been started needs a moment for it. */
     String idOf(EtcdMember member) {
-        return await("the ID of member " + member.name())
-                .atMost(PATIENCE)
+        return polling("the ID of member " + member.name())
                 .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
                 .until(() -> hex(status(member).getAsJsonObject("header").get("member_id")), id -> !id.isEmpty());
     }
@@ -151,9 +151,8 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     private EtcdMember leaderAmong(List<EtcdMember> candidates) {
-        return await("a leader among "
+        return polling("a leader among "
                         + candidates.stream().map(EtcdMember::name).toList())
-                .atMost(PATIENCE)
                 .ignoreExceptions()
                 .until(() -> leaderNow(candidates), found -> found != null);
     }
@@ -161,8 +160,7 @@ final class EtcdCluster implements AutoCloseable {
     /** Lets the leader hand over to another member, which on a busy machine takes more than one try. */
     void handOverTo(EtcdMember next) {
         String id = idOf(next);
-        await("leadership of member " + next.name())
-                .atMost(PATIENCE)
+        polling("leadership of member " + next.name())
                 .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
                 .until(() -> {
                     EtcdMember leader = leader();
@@ -224,11 +222,9 @@ final class EtcdCluster implements AutoCloseable {
                 .getAsJsonArray();
     }
 
-    /** Waits until every member serves a linearizable read. Each look starts a process, and members may be starting. */
+    /** Waits until every member serves a linearizable read. */
     void awaitHealthy() {
-        await("health of all members, whose logs are in " + folder)
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(200))
+        polling("health of all members, whose logs are in " + folder)
                 .untilAsserted(() -> assertThatCode(() -> etcdctl().run("endpoint", "health", "--command-timeout=1s"))
                         .doesNotThrowAnyException());
     }
@@ -238,15 +234,14 @@ final class EtcdCluster implements AutoCloseable {
      * given up meanwhile, and what was made of those is replaced, which members tell as if it were trouble.
      */
     private void awaitStreams() {
-        await("all streams through the relays, whose logs are in " + folder)
-                .atMost(PATIENCE)
+        polling("all streams through the relays, whose logs are in " + folder)
                 .untilAsserted(() -> assertThat(wiring.relays())
                         .allSatisfy(relay -> assertThat(relay.detachedStreams()).isEmpty()));
     }
 
     /** Waits until all members have applied the same, and holds them to the same hash of it. */
     void assertSameHash() {
-        await("the same revision and hash on all members").atMost(PATIENCE).untilAsserted(() -> {
+        polling("the same revision and hash on all members").untilAsserted(() -> {
             Map<String, JsonObject> hashes = hashes();
             assertThat(hashes.values().stream()
                             .map(EtcdCluster::revisionAndHash)
@@ -278,8 +273,7 @@ final class EtcdCluster implements AutoCloseable {
     EtcdMember addLearner(String name) {
         MemberUrls urls = wiring.place(name);
         // etcd changes members only when all have been connected for five seconds.
-        JsonObject added = await("addition of member " + name)
-                .atMost(PATIENCE)
+        JsonObject added = polling("addition of member " + name)
                 .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
                 .until(
                         () -> etcdctl().json("member", "add", name, "--learner", "--peer-urls=" + urls.front()),
@@ -289,8 +283,7 @@ final class EtcdCluster implements AutoCloseable {
         String id = hex(added.get("ID"));
         wiring.add(urls, id, clusterId());
         // It asks any of them for the members, and gives up if it is not among them.
-        await("news of member " + name + " at all others")
-                .atMost(PATIENCE)
+        polling("news of member " + name + " at all others")
                 .until(() ->
                         members().stream().allMatch(member -> listed(member).containsKey(id)));
         List<MemberUrls> all =
@@ -312,8 +305,7 @@ final class EtcdCluster implements AutoCloseable {
     /** The same, asked of another member, which passes the request on to the leader. */
     void promote(EtcdMember learner, EtcdMember asked) {
         String id = idOf(learner);
-        await("promotion of member " + learner.name())
-                .atMost(PATIENCE)
+        polling("promotion of member " + learner.name())
                 .untilAsserted(() -> assertThatCode(() -> etcdctl(asked).run("member", "promote", id))
                         .doesNotThrowAnyException());
     }
@@ -327,8 +319,7 @@ final class EtcdCluster implements AutoCloseable {
         if (client != null) {
             client.close();
         }
-        await("removal of member " + member.name())
-                .atMost(PATIENCE)
+        polling("removal of member " + member.name())
                 .untilAsserted(() -> assertThatCode(() -> etcdctl().run("member", "remove", id))
                         .doesNotThrowAnyException());
         wiring.remove(member.urls(), id);
@@ -338,8 +329,7 @@ final class EtcdCluster implements AutoCloseable {
     void move(EtcdMember member) {
         String id = idOf(member);
         MemberUrls moved = wiring.move(member.urls());
-        await("the new peer URL of member " + member.name())
-                .atMost(PATIENCE)
+        polling("the new peer URL of member " + member.name())
                 .untilAsserted(() -> assertThatCode(
                                 () -> etcdctl().run("member", "update", id, "--peer-urls=" + moved.front()))
                         .doesNotThrowAnyException());
@@ -379,5 +369,10 @@ final class EtcdCluster implements AutoCloseable {
 
     private static String hex(JsonElement decimal) {
         return Long.toHexString(Long.parseUnsignedLong(decimal.getAsString()));
+    }
+
+    /** Each look starts a process. Without a pause, these would take the processor from the members that are waited for. */
+    private static ConditionFactory polling(String what) {
+        return await(what).atMost(PATIENCE).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(200));
     }
 }

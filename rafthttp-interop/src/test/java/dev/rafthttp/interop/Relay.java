@@ -23,6 +23,14 @@ final class Relay implements AutoCloseable {
 
     private static final Pattern SILENCE = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
 
+    /**
+     * Only Java's second compiler uses the processor's instructions for AES. Without it, ChaCha20 is five times as fast.
+     * {@link JavaMemberTlsTest} has the default suites.
+     */
+    private static final List<String> CHACHA = List.of(
+            "-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256",
+            "-Djdk.tls.server.cipherSuites=TLS_CHACHA20_POLY1305_SHA256");
+
     private final Host host;
     private final URI node;
     private final List<String> command;
@@ -36,7 +44,7 @@ final class Relay implements AutoCloseable {
         this.folder = Folders.made(folder);
         List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + folder));
         all.addAll(options);
-        command = ForkedMain.command(all);
+        command = ForkedMain.java(CHACHA, ForkedMain.RAFTHTTP, all);
         process = launch();
     }
 
