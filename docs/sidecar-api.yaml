@@ -1645,7 +1645,7 @@ components:
                   type: [number, "null"]
     Status:
       type: object
-      required: [member, cluster, run, node, refused, refusedConnections, errors, peers]
+      required: [member, cluster, run, node, refused, refusedConnections, refusedPeerRequests, errors, peers]
       additionalProperties: false
       properties:
         member:
@@ -1693,10 +1693,17 @@ components:
         refusedConnections:
           description: >-
             The connections to the peer port that were closed because of a limit, by reason. The requests that had to wait
-            are counted as `too_fast`.
+            are counted as `too_fast`, and TLS handshakes that failed as `handshake`.
           type: object
           propertyNames:
-            enum: [too_many, too_many_from_address, too_many_of_member, slow_head, too_fast]
+            enum: [too_many, too_many_from_address, too_many_of_member, slow_head, too_fast, handshake]
+          additionalProperties:
+            $ref: "#/components/schemas/Count"
+        refusedPeerRequests:
+          description: The requests to the peer port that were refused, by the status of the answer.
+          type: object
+          propertyNames:
+            pattern: "^[45][0-9]{2}$"
           additionalProperties:
             $ref: "#/components/schemas/Count"
         errors:

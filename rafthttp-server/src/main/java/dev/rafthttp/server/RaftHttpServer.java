@@ -191,6 +191,11 @@ public final class RaftHttpServer implements AutoCloseable {
         return connectors.refused();
     }
 
+    /** How many requests were answered with a status of 400 or above, by status. */
+    public SortedMap<Integer, Long> refusedRequests() {
+        return connectors.refusedRequests();
+    }
+
     /** How many connections of peers are open now. */
     int connections() {
         return connectors.connections();

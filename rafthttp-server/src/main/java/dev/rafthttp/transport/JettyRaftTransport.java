@@ -175,6 +175,11 @@ public final class JettyRaftTransport extends PeerManager {
         return server.refusedConnections();
     }
 
+    /** How many requests were answered with a status of 400 or above, by status. */
+    public SortedMap<Integer, Long> refusedRequests() {
+        return server.refusedRequests();
+    }
+
     /**
      * Binds every address before it dials a peer. A second process of the same member fails to bind, and must not have
      * replaced the streams of the first process by then.

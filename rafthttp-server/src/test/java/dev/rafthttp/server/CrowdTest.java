@@ -135,4 +135,13 @@ class CrowdTest {
 
         assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
     }
+
+    @Test
+    void shouldCountRefusedRequestsByTheirStatus() throws Exception {
+        ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
+        ScriptedPeer.exchange(member, Request.post(1), NO_MESSAGE);
+        ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), NO_MESSAGE);
+
+        await().untilAsserted(() -> assertThat(member.refusedRequests()).containsOnly(entry(400, 1L), entry(412, 1L)));
+    }
 }

@@ -164,6 +164,10 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         return server.refusedConnections();
     }
 
+    Map<Integer, Long> refusedRequests() {
+        return server.refusedRequests();
+    }
+
     QueuedThreadPool threads() {
         return threads;
     }

@@ -105,7 +105,16 @@ public final class PeerConnectors implements AutoCloseable {
 
     /** How many connections were closed because of limits, by reason. Reasons that never applied are absent. */
     public SortedMap<String, Long> refused() {
-        return visitors.refused();
+        SortedMap<String, Long> refused = visitors.refused();
+        tls.map(ServerTls::failedHandshakes)
+                .filter(count -> count > 0)
+                .ifPresent(count -> refused.put("handshake", count));
+        return refused;
+    }
+
+    /** How many requests were answered with a status of 400 or above, by status. */
+    public SortedMap<Integer, Long> refusedRequests() {
+        return visitors.refusedRequests();
     }
 
     /** Closes the connections that remain after the connectors were stopped. */

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
@@ -27,6 +28,7 @@ final class RefusedHandshakes implements SslHandshakeListener {
     /** Matches no message. */
     private static final String NEVER = "(?!)";
 
+    private final LongAdder count = new LongAdder();
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
     /** The reasons are told apart by the words of the JDK's TLS, which has no types for most of them. */
@@ -90,6 +92,7 @@ final class RefusedHandshakes implements SslHandshakeListener {
 
     /** @param failure from Jetty or the JDK */
     void log(SocketAddress from, Throwable failure) {
+        count.increment();
         String message = failure.getMessage();
         String said = LogText.oneLine(message == null ? failure.toString() : message);
         Reason reason = Reason.of(failure, said);
@@ -102,5 +105,10 @@ final class RefusedHandshakes implements SslHandshakeListener {
                     said.length() <= SHOWN_CHARACTERS ? said : said.substring(0, SHOWN_CHARACTERS) + "…",
                     suppressed);
         }
+    }
+
+    /** How many handshakes have failed. */
+    long count() {
+        return count.sum();
     }
 }

@@ -47,4 +47,9 @@ public final class ServerTls {
         connector.addBean(refused);
         connector.addBean(new HandshakeDeadline(connector.getScheduler(), refused));
     }
+
+    /** How many handshakes have failed, or took too long. */
+    long failedHandshakes() {
+        return refused.count();
+    }
 }

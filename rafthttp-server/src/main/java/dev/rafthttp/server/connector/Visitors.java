@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -56,6 +57,7 @@ public final class Visitors implements Connection.Listener {
     private final AccessLimits limits;
     private final LongSupplier nanoTime;
     private final RequestRate rate;
+    private final Map<Integer, Long> refusedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
@@ -113,7 +115,7 @@ public final class Visitors implements Connection.Listener {
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            long waitNanos = begun(request);
+            long waitNanos = begun(request, response);
             Components server = request.getComponents();
             Runnable later = () -> handleLate(request, response, callback);
             if (waitNanos > 0) {
@@ -222,12 +224,18 @@ public final class Visitors implements Connection.Listener {
     }
 
     /** Notes that a connection is in use. Returns how long its request has to wait. */
-    private long begun(Request request) {
+    private long begun(Request request, Response response) {
         if (!(request.getConnectionMetaData().getAttribute(VISITOR) instanceof Visitor visitor)) {
             return 0;
         }
         visitor.requestBegun();
-        Request.addCompletionListener(request, failure -> visitor.requestEnded());
+        Request.addCompletionListener(request, failure -> {
+            visitor.requestEnded();
+            int status = response.getStatus();
+            if (HttpStatus.isClientError(status) || HttpStatus.isServerError(status)) {
+                refusedRequests.merge(status, 1L, Long::sum);
+            }
+        });
         long waitNanos = rate.isLimited() ? rate.waitNanos(senderAt(visitor), nanoTime.getAsLong()) : 0;
         if (waitNanos > 0) {
             count(Reason.TOO_FAST, visitor);
@@ -332,8 +340,13 @@ public final class Visitors implements Connection.Listener {
         return Objects.requireNonNull(counts.get(reason)).sum();
     }
 
-    /** As {@link #count}, for all reasons for which any was; by the reason's name in lower case. */
-    SortedMap<String, Long> refused() {
+    /** How many requests were answered with a status of 400 or above, by status. */
+    SortedMap<Integer, Long> refusedRequests() {
+        return new TreeMap<>(refusedRequests);
+    }
+
+    /** How many connections were closed, or their requests refused or delayed, by reason. Reasons that never applied are absent. */
+    public SortedMap<String, Long> refused() {
         SortedMap<String, Long> refused = new TreeMap<>();
         counts.forEach((reason, count) -> {
             if (count.sum() > 0) {

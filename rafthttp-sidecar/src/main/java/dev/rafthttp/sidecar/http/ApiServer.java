@@ -132,9 +132,9 @@ public final class ApiServer implements AutoCloseable {
         threads.setDaemon(true);
         jetty = new Server(threads);
         jetty.setErrorHandler(new JsonErrors());
-        RefusalLog.addTo(jetty);
         requests = new GracefulHandler(new ErrorGuard(errors, api));
         Visitors visitors = new Visitors(UserRoom.limits(connections), System::nanoTime);
+        RefusalLog.addTo(jetty, visitors);
         jetty.setHandler(visitors.before(requests));
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.http;
 
 import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.server.connector.Visitors;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -34,11 +35,15 @@ public final class RefusalLog {
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
     private final LogLimiter others = new LogLimiter(System::nanoTime);
 
-    private RefusalLog() {}
+    private final Visitors visitors;
+
+    private RefusalLog(Visitors visitors) {
+        this.visitors = visitors;
+    }
 
     /** Gives a server such a log. To be called before the server starts. */
-    static void addTo(Server server) {
-        server.setAttribute(RefusalLog.class.getName(), new RefusalLog());
+    static void addTo(Server server, Visitors visitors) {
+        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(visitors));
     }
 
     /** Counts and logs a refused request, if its server has such a log. */
@@ -61,6 +66,12 @@ public final class RefusalLog {
             log.counts.forEach((status, count) -> sums.put(status, count.sum()));
         }
         return sums;
+    }
+
+    /** How many connections the server of a request has closed because of its limits, by reason. */
+    public static Map<String, Long> connections(Request request) {
+        RefusalLog log = of(request);
+        return log == null ? Map.of() : log.visitors.refused();
     }
 
     private static @Nullable RefusalLog of(Request request) {

@@ -134,7 +134,13 @@ public final class Sidecar implements ServiceCommand.Service {
         drain = new Drain(transport, inbox, link, snapshots);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
-                safety.metrics(NodeMetrics.of(inbox, link, outgoing, transport::refusedConnections, errors::sum)));
+                safety.metrics(NodeMetrics.of(
+                        inbox,
+                        link,
+                        outgoing,
+                        transport::refusedConnections,
+                        transport::refusedRequests,
+                        errors::sum)));
         history = metricsApi.history(SHOWN);
         Handler handler = new NodeApi(
                 outgoing,
@@ -148,6 +154,7 @@ public final class Sidecar implements ServiceCommand.Service {
                         log,
                         options.names(),
                         transport::refusedConnections,
+                        transport::refusedRequests,
                         errors::sum),
                 events,
                 snapshots,

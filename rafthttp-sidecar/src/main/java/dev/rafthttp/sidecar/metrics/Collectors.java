@@ -63,4 +63,13 @@ public final class Collectors {
                 counts -> byReason.get().forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason");
     }
+
+    /** The requests to peer ports that were refused. */
+    public static Collector refusedPeerRequests(Supplier<? extends Map<Integer, Long>> byStatus) {
+        return counter(
+                "rafthttp_refused_peer_requests_total",
+                "Requests of peers and strangers that were refused, by the status of the answer",
+                counts -> byStatus.get().forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
+                "status");
+    }
 }

@@ -3,17 +3,19 @@ package dev.rafthttp.sidecar.relay;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.sidecar.metrics.Collectors;
 import dev.rafthttp.sidecar.relay.standin.RelayMember;
+import dev.rafthttp.sidecar.relay.standin.StandIn;
 import dev.rafthttp.sidecar.relay.standin.StandIns;
 import dev.rafthttp.sidecar.relay.traffic.Direction;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts.TypeCounts;
 import dev.rafthttp.sidecar.relay.traffic.Traffic;
 import io.prometheus.metrics.model.registry.Collector;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
@@ -60,15 +62,15 @@ final class RelayMetrics {
                         "rafthttp_relay_corrupt_streams_total",
                         "Streams of the sender that were closed because their bytes were not frames",
                         DirectionCounts::corruptSum),
-                Collectors.refusedConnections(() -> refusedConnections(standIns)),
+                Collectors.refusedConnections(() -> sum(standIns, StandIn::refusedConnections)),
+                Collectors.refusedPeerRequests(() -> sum(standIns, StandIn::refusedRequests)),
                 Collectors.errors(traffic::errors));
     }
 
-    private static Map<String, Long> refusedConnections(StandIns standIns) {
-        Map<String, Long> sums = new TreeMap<>();
+    private static <K> Map<K, Long> sum(StandIns standIns, Function<StandIn, Map<K, Long>> counts) {
+        Map<K, Long> sums = new HashMap<>();
         standIns.all()
-                .forEach(standIn -> standIn.refusedConnections()
-                        .forEach((reason, connections) -> sums.merge(reason, connections, Long::sum)));
+                .forEach(standIn -> counts.apply(standIn).forEach((key, count) -> sums.merge(key, count, Long::sum)));
         return sums;
     }
 

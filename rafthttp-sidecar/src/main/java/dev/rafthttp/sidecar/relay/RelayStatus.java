@@ -73,6 +73,7 @@ final class RelayStatus {
             String name,
             Optional<String> version,
             Map<String, Long> refusedConnections,
+            Map<Integer, Long> refusedPeerRequests,
             List<PeerDocument> peers) {
         static OneStandIn of(StandIn standIn) {
             return new OneStandIn(
@@ -80,6 +81,7 @@ final class RelayStatus {
                     standIn.member().name(),
                     standIn.version().map(ServerVersion::toString),
                     standIn.refusedConnections(),
+                    standIn.refusedRequests(),
                     standIn.status().peers().stream()
                             .map(peer -> PeerDocument.of(peer, Optional.empty()))
                             .toList());

@@ -18,6 +18,7 @@ public final class NodeMetrics {
      * Makes the metrics of a sidecar.
      *
      * @param refusedConnections by reason; asked each time
+     * @param refusedPeerRequests by status; asked each time
      * @param errors how many requests and streams an {@link Error} has ended; asked each time
      */
     public static List<Collector> of(
@@ -25,6 +26,7 @@ public final class NodeMetrics {
             NodeLink link,
             Outgoing outgoing,
             Supplier<? extends Map<String, Long>> refusedConnections,
+            Supplier<? extends Map<Integer, Long>> refusedPeerRequests,
             LongSupplier errors) {
         return List.of(
                 Collectors.gauge(
@@ -59,6 +61,7 @@ public final class NodeMetrics {
                                 .forEach((reason, messages) -> counter.add(messages, reason.label())),
                         "reason"),
                 Collectors.refusedConnections(refusedConnections),
+                Collectors.refusedPeerRequests(refusedPeerRequests),
                 Collectors.errors(errors));
     }
 }

@@ -27,6 +27,7 @@ public final class NodeStatus {
     private final EventLog events;
     private final MemberNames names;
     private final Supplier<? extends Map<String, Long>> refusedConnections;
+    private final Supplier<? extends Map<Integer, Long>> refusedPeerRequests;
     private final LongSupplier errors;
 
     /**
@@ -34,6 +35,7 @@ public final class NodeStatus {
      *
      * @param refused how many requests to the API were refused, by HTTP status
      * @param refusedConnections how many connections of peers and strangers were closed, by reason
+     * @param refusedPeerRequests how many of their requests were refused, by HTTP status
      * @param errors how many exchanges with the node, peers and strangers an error of the JVM has ended
      */
     record Document(
@@ -45,6 +47,7 @@ public final class NodeStatus {
             Node node,
             Map<Integer, Long> refused,
             Map<String, Long> refusedConnections,
+            Map<Integer, Long> refusedPeerRequests,
             long errors,
             List<PeerDocument> peers) {}
 
@@ -62,6 +65,7 @@ public final class NodeStatus {
      * @param events the events of this run
      * @param names the names of members
      * @param refusedConnections asked each time
+     * @param refusedPeerRequests asked each time
      * @param errors asked each time
      */
     public NodeStatus(
@@ -72,8 +76,10 @@ public final class NodeStatus {
             EventLog events,
             MemberNames names,
             Supplier<? extends Map<String, Long>> refusedConnections,
+            Supplier<? extends Map<Integer, Long>> refusedPeerRequests,
             LongSupplier errors) {
         this.refusedConnections = refusedConnections;
+        this.refusedPeerRequests = refusedPeerRequests;
         this.errors = errors;
         this.outgoing = outgoing;
         this.transport = transport;
@@ -99,6 +105,7 @@ public final class NodeStatus {
                 node(),
                 refused,
                 refusedConnections.get(),
+                refusedPeerRequests.get(),
                 errors.getAsLong(),
                 status.peers().stream()
                         .map(peer -> PeerDocument.of(peer, names.find(peer.id())))

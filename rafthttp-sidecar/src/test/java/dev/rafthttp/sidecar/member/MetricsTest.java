@@ -123,6 +123,10 @@ class MetricsTest extends SidecarFixture {
         for (int i = 0; i < 3; i++) {
             running.add(0, new Socket(peerB.getHost(), peerB.getPort()));
         }
+        get(peerA.resolve("/raft"));
+        for (int i = 0; i <= Limits.OF_JVM.apiConnections() / 4; i++) {
+            running.add(0, new Socket(nodeB.getHost(), nodeB.getPort()));
+        }
         Map<String, String> page = new TreeMap<>(MetricsPage.section("Metrics with etcd's names"));
         page.putAll(MetricsPage.section("Messages, streams and peers"));
         page.putAll(MetricsPage.section("The HTTP API and connections"));

@@ -130,6 +130,11 @@ final class Front implements AutoCloseable {
         return peers.refused();
     }
 
+    /** How many requests were answered with a status of 400 or above, by status. */
+    Map<Integer, Long> refusedRequests() {
+        return peers.refusedRequests();
+    }
+
     private void discard(ServerConnector connector) {
         jetty.removeConnector(connector);
         try {

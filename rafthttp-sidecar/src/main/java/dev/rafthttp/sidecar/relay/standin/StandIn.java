@@ -205,6 +205,11 @@ public final class StandIn implements AutoCloseable {
         return front.refusedConnections();
     }
 
+    /** How many requests were answered with a status of 400 or above, by status. */
+    public Map<Integer, Long> refusedRequests() {
+        return front.refusedRequests();
+    }
+
     @Override
     public void close() {
         transport.close();
