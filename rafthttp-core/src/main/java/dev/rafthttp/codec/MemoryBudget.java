@@ -55,13 +55,14 @@ public final class MemoryBudget {
     }
 
     /**
-     * The {@linkplain #share share} of a sender, the same for all its streams, posts and snapshots.
+     * The {@linkplain #share share} of a sender, the same at each call.
      *
-     * @param peer a member of the cluster, because its share is kept; empty for all senders that do not name themselves
+     * @param peer a member of the cluster, because its share is kept. Empty for all posts whose sender is not proved by a
+     *     certificate: anybody can post in the name of a member, and must not take the room of its streams
      */
     public synchronized MemoryBudget shareOf(Optional<MemberId> peer) {
         return senders.computeIfAbsent(
-                peer, any -> share(peer.map(id -> "from peer " + id).orElse("from senders without a name")));
+                peer, any -> share(peer.map(id -> "from peer " + id).orElse("by posts")));
     }
 
     /** Opens the account of one stream or request. */

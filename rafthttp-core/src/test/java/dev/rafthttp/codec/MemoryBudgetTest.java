@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.member.MemberId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -72,6 +74,16 @@ class MemoryBudgetTest {
 
         charge.expect(FREE);
         assertThatThrownBy(() -> charge.expect(FREE + 1)).hasMessageContaining("received has 655360 of at most 655360");
+    }
+
+    @Test
+    void shouldHaveOneShareForAllThatASenderSends() {
+        budget.shareOf(Optional.of(new MemberId(2))).open().cover(6L * FREE);
+
+        assertThatThrownBy(() ->
+                        budget.shareOf(Optional.of(new MemberId(2))).open().cover(2L * FREE))
+                .hasMessageContaining("from peer 2 has 327680 of at most 327680");
+        budget.shareOf(Optional.empty()).open().cover(6L * FREE);
     }
 
     @Test

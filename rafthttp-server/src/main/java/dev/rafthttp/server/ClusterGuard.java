@@ -8,6 +8,7 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.inbound.MessageRules;
@@ -257,6 +258,12 @@ final class ClusterGuard {
                 .orElseThrow(() ->
                         new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
         return Optional.of(known(id, request));
+    }
+
+    /** Opens the account of the memory that a post takes, of a sender that {@link #postSender} has found. */
+    MemoryBudget.Charge charge(Optional<Peer> sender) {
+        Optional<MemberId> proved = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
+        return environment.received().shareOf(proved).open();
     }
 
     private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {

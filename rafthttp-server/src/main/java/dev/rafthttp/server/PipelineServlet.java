@@ -50,7 +50,7 @@ final class PipelineServlet extends HttpServlet {
                     sender,
                     Exchanges.open(request),
                     Exchanges.metaData(request),
-                    environment.received().shareOf(sender.map(Peer::id)).open(),
+                    guard.charge(sender),
                     request.getContentLengthLong());
             new ContentReader(Exchanges.body(request), readers, post).start();
         } catch (RefusedException e) {

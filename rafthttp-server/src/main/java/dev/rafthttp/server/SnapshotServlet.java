@@ -99,7 +99,7 @@ final class SnapshotServlet extends HttpServlet {
         if (noSlot.isPresent()) {
             throw new RefusedException(Refusal.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
-        MemoryBudget.Charge charge = environment.received().shareOf(peer).open();
+        MemoryBudget.Charge charge = guard.charge(sender);
         try {
             CompletionStage<Void> taken = receive(newBody(request), charge, sender, request);
             return taken.whenComplete((done, failure) -> charge.close());

@@ -98,7 +98,7 @@ public final class JettyRaftTransport extends PeerManager {
         /**
          * Limits the memory for everything that is being received: bodies, decoded messages, and messages that Raft has
          * not taken yet. A stream that exceeds the limit is closed, and a post is answered 503. One peer may take half
-         * of the budget, with its streams and posts together. Transports that share a heap share one budget. Default: {@link
+         * of the budget, and so may all posts together whose sender no certificate proves. Transports that share a heap share one budget. Default: {@link
          * #receiveBytes} of a quarter of the heap.
          */
         public Builder received(MemoryBudget budget) {

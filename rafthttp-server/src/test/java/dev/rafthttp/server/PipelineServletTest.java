@@ -434,13 +434,19 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseAPostWhenTheStreamsOfItsSenderHaveAllOfItsShare() throws Exception {
+    void shouldLeaveTheShareOfAPeerToItsStreamsWhenSomebodyPostsInItsName() throws Exception {
         member.close();
         member = new ReceivingMember();
-        member.received.shareOf(Optional.of(ReceivingMember.PEER)).open().cover(member.received.maxBytes() / 2);
+        try (ScriptedPeer stranger = new ScriptedPeer(member.url())) {
+            stranger.send(Request.post(2 << 20).bytes());
+            stranger.send(new byte[1 << 20]);
 
-        assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
-                .isEqualTo(503);
+            await().until(() -> member.received.bytes() > 0);
+            assertThat(member.received
+                            .shareOf(Optional.of(ReceivingMember.PEER))
+                            .bytes())
+                    .isZero();
+        }
     }
 
     /** The announced lengths add up to at least four times what the JVM of the tests has. */

@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertifiedPosts extends Handler.Wrapper {
     private static final Logger LOG = LoggerFactory.getLogger(CertifiedPosts.class);
+    private static final String SENDER = CertifiedPosts.class.getName() + ".sender";
 
     private final LogLimiter refusals = new LogLimiter(System::nanoTime);
     private final MemberBinding binding;
@@ -46,6 +47,11 @@ public final class CertifiedPosts extends Handler.Wrapper {
         this.binding = binding;
         this.urls = urls;
         this.impersonated = impersonated;
+    }
+
+    /** The member whose certificate a post came with; empty if no handler of this kind has checked that. */
+    public static Optional<MemberId> sender(Request request) {
+        return Optional.ofNullable((MemberId) request.getAttribute(SENDER));
     }
 
     @Override
@@ -95,6 +101,8 @@ public final class CertifiedPosts extends Handler.Wrapper {
         Optional<String> refusal = binding.refusal(chain[0], sender, urls.apply(sender));
         if (refusal.isPresent()) {
             impersonated.accept(sender);
+        } else {
+            request.setAttribute(SENDER, sender);
         }
         return refusal;
     }

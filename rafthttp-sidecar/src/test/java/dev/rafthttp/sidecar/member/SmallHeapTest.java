@@ -219,7 +219,7 @@ class SmallHeapTest extends SidecarFixture {
         assertMessagesFlow();
         // Refused before the heap is full: where it runs out, any thread may be the one that fails.
         assertThat(sidecar.log())
-                .contains("all that is being received from peer ", "all that is being received from the node has")
+                .contains("all that is being received by posts has", "all that is being received from the node has")
                 .doesNotContain("Java heap space");
     }
 }

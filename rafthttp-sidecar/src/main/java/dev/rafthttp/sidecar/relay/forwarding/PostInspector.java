@@ -21,6 +21,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
+import dev.rafthttp.server.connector.CertifiedPosts;
 import dev.rafthttp.server.connector.SnapshotSlots;
 import dev.rafthttp.server.connector.Visitors;
 import dev.rafthttp.sidecar.http.BodyType;
@@ -117,7 +118,7 @@ public final class PostInspector {
             return Optional.empty();
         }
         // The member gets the head of a snapshot before the relay has read its message.
-        Optional<MemberId> peer = namedPeer(request);
+        Optional<MemberId> peer = named(request).filter(this::isPeer);
         if (peer.isEmpty()) {
             return Optional.of(new Refused(
                     named(request).filter(removed).isPresent()
@@ -137,18 +138,16 @@ public final class PostInspector {
                 .flatMap(PostInspector::parse);
     }
 
-    private Optional<MemberId> namedPeer(Request request) {
-        return named(request).filter(this::isPeer);
-    }
-
     /** WIRE: etcd keeps every other sender as a remote, and posts to the URLs that the sender announces. */
     private boolean isPeer(MemberId sender) {
-        return traffic.isKnown(sender) && !sender.equals(standsFor);
+        return traffic.isKnown(sender) && !removed.test(sender) && !sender.equals(standsFor);
     }
 
     /** Opens the account of a request's memory, which is closed when the request ends, if not before. */
     private MemoryBudget.Charge charge(Request request) {
-        MemoryBudget.Charge charge = received.shareOf(namedPeer(request)).open();
+        MemoryBudget.Charge charge = received.shareOf(
+                        CertifiedPosts.sender(request).filter(this::isPeer))
+                .open();
         request.setAttribute(CHARGE, charge);
         Request.addCompletionListener(request, ended -> charge.close());
         return charge;
