@@ -132,7 +132,7 @@ class ForwarderTest {
     @Test
     void shouldPassEachPieceOnAtOnceWhenBothBodiesAreChunkedAndSlow() {
         try (RawConnection client = RawConnection.to(front)) {
-            client.send("POST /leases HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n3\nabc\n");
+            client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n3\nabc\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(lower(next.head()))
                         .contains("transfer-encoding: chunked")

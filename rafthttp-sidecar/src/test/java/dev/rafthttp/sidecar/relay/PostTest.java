@@ -14,9 +14,7 @@ import dev.rafthttp.sidecar.relay.forwarding.PostInspector;
 import dev.rafthttp.sidecar.relay.traffic.DirectionCounts;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -403,25 +401,17 @@ class PostTest extends RelayFixture {
         }
     }
 
-    @Test
-    void shouldPassAPostOnWhenStrangersHoldAllRequestsToOtherPaths() {
-        String lease = "POST /leases HTTP/1.1\nHost: a\nContent-Length: 1\n\n";
-        List<RawConnection> held = new ArrayList<>();
-        try {
-            for (int i = 0; i < 256; i++) {
-                held.add(RawConnection.to(front).send(lease));
-                held.add(origin.accept());
-            }
-            try (RawConnection stranger = RawConnection.to(front);
-                    RawConnection member = RawConnection.to(front)) {
-                assertThat(stranger.send(lease).head()).startsWith("HTTP/1.1 503 ");
-                member.send(withLength()).send(MESSAGE);
-                try (RawConnection next = origin.accept()) {
-                    assertThat(next.head()).startsWith("POST /raft ");
-                }
-            }
-        } finally {
-            held.forEach(RawConnection::close);
+    @ParameterizedTest
+    @CsvSource({
+        "GET /members/hashkv, Transfer-Encoding: chunked",
+        "POST /leases, Content-Length: 65537",
+        "POST /leases%2finternal, Content-Length: 65537",
+    })
+    void shouldRefuseALongBodyWhenTheMemberWouldKeepAllOfIt(String line, String length) {
+        try (RawConnection client = RawConnection.to(front)) {
+            assertThat(client.send(line + " HTTP/1.1\nHost: a\n" + length + "\n\n")
+                            .head())
+                    .startsWith("HTTP/1.1 413 ");
         }
     }
 }

@@ -6,7 +6,6 @@ import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.client.connector.ClientTls;
 import dev.rafthttp.client.connector.PeerAddresses;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.TlsReloader;
@@ -16,7 +15,6 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.HttpClient;
@@ -53,16 +51,15 @@ public final class Forwarder extends ProxyHandler.Reverse {
     /** How long a connection to the next hop is kept unused. WIRE: etcd closes a connection after 5 s of silence. */
     private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Each other member's four pipeline workers and a snapshot, in clusters of any size. */
-    private static final int MAX_CONNECTIONS = 1024;
-
-    /** Requests that bring no message, which anybody may send. The other connections are left to the members' posts. */
-    private static final int MAX_OTHERS = MAX_CONNECTIONS / 4;
+    /**
+     * No limit, in effect. Each connection to the next hop serves one at the front, where strangers give way to members. A
+     * limit here would let the requests of strangers hold up those of members.
+     */
+    private static final int MAX_CONNECTIONS = 1 << 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
-    private final Semaphore others = new Semaphore(MAX_OTHERS);
     private final QueuedThreadPool threads;
     private final Duration dialTimeout;
     private final String relay;
@@ -122,7 +119,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     public boolean handle(Request request, Response response, Callback callback) {
         boolean isPost = isPipeline(request) || isSnapshot(request);
         Optional<Refused> refused = RequestRules.check(request)
-                .or(() -> isPost ? posts.admit(request, isSnapshot(request)) : admitOther(request));
+                .or(() -> isPost ? posts.admit(request, isSnapshot(request)) : Optional.empty());
         if (refused.isPresent()) {
             posts.refuseBody(request, response, callback, refused.get());
             return true;
@@ -133,16 +130,6 @@ public final class Forwarder extends ProxyHandler.Reverse {
             return true;
         }
         return super.handle(new RelayedRequest(request), response, callback);
-    }
-
-    private Optional<Refused> admitOther(Request request) {
-        if (!others.tryAcquire()) {
-            return Optional.of(new Refused(
-                    Refusal.TOO_MANY_CONNECTIONS,
-                    MAX_OTHERS + " requests that bring no message are under way already"));
-        }
-        Request.addCompletionListener(request, ended -> others.release());
-        return Optional.empty();
     }
 
     private static boolean isPipeline(Request request) {

@@ -8,8 +8,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 
 /**
@@ -18,6 +20,12 @@ import org.eclipse.jetty.server.Request;
  */
 final class RequestRules {
     private static final Pattern ESCAPE = Pattern.compile("%(\\p{XDigit}{2})");
+
+    /** WIRE: etcd reads the bodies at these paths into memory, in some versions without a limit. */
+    private static final Set<String> READ_WHOLE = Set.of("/leases", "/leases/internal", "/members/hashkv");
+
+    /** WIRE: the limit of the versions that have one. Members send a few bytes, and always say how many. */
+    private static final int MAX_BODY_BYTES = 64 << 10;
 
     private RequestRules() {}
 
@@ -31,7 +39,7 @@ final class RequestRules {
                     Refusal.INVALID_PATH, "the path " + LogText.quoted(path) + " is not in its plain form"));
         }
         if (!bringsMessage) {
-            return Optional.empty();
+            return READ_WHOLE.contains(meant) ? checkLength(request) : Optional.empty();
         }
         // Jetty's client would send "post" on as "POST".
         if (!request.getMethod().equals("POST")) {
@@ -46,6 +54,17 @@ final class RequestRules {
         return ESCAPE.matcher(path)
                 .replaceAll(escape ->
                         Matcher.quoteReplacement(Character.toString(HexFormat.fromHexDigits(escape.group(1)))));
+    }
+
+    private static Optional<Refused> checkLength(Request request) {
+        boolean isChunked = request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
+        if (!isChunked && request.getLength() <= MAX_BODY_BYTES) {
+            return Optional.empty();
+        }
+        return Optional.of(new Refused(
+                Refusal.POST_TOO_LARGE,
+                (isChunked ? "a chunked body" : request.getLength() + " bytes")
+                        + ": expected a Content-Length of at most " + MAX_BODY_BYTES));
     }
 
     /** WIRE: etcd panics at a malformed version. An empty one is none to it. */
