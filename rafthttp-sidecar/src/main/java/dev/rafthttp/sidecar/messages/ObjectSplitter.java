@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.sidecar.http.RefusedRequestException;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -10,9 +11,14 @@ import java.nio.ByteBuffer;
  * JSON. It holds one object at a time. Belongs to the thread that reads the body.
  */
 final class ObjectSplitter {
+    /** What a value becomes beside its text: an element of Gson's tree, its place in a map or list, and an entry. */
+    private static final int VALUE_BYTES = 128;
+
     private final int maxBytes;
+    private final MemoryBudget.Charge charge;
     private final Taker taker;
-    private final ByteArrayOutputStream object = new ByteArrayOutputStream();
+    private ByteArrayOutputStream object = new ByteArrayOutputStream();
+    private long values;
     private long offset;
     private long objectStart;
     private int depth;
@@ -30,8 +36,12 @@ final class ObjectSplitter {
         void object(ByteBuffer utf8, long start);
     }
 
-    /** @param maxBytes the largest object, in bytes */
-    ObjectSplitter(int maxBytes, Taker taker) {
+    /**
+     * @param maxBytes the largest object, in bytes. Parsed, it may take twice as much
+     * @param charge pays for what the object will become, until it has been taken
+     */
+    ObjectSplitter(int maxBytes, MemoryBudget.Charge charge, Taker taker) {
+        this.charge = charge;
         this.maxBytes = maxBytes;
         this.taker = taker;
     }
@@ -40,6 +50,7 @@ final class ObjectSplitter {
      * Consumes the bytes up to the end, or up to the first error.
      *
      * @throws RefusedRequestException if an object is above the limit
+     * @throws dev.rafthttp.error.NoRoomException if there is no room for it now
      * @throws IllegalArgumentException if there is something other than an object. It names the offset
      */
     void split(ByteBuffer bytes) {
@@ -56,8 +67,10 @@ final class ObjectSplitter {
             if (isWithin && depth == 0) {
                 keep(bytes, from);
                 byte[] whole = object.toByteArray();
-                object.reset();
+                object = new ByteArrayOutputStream();
+                values = 0;
                 taker.object(ByteBuffer.wrap(whole), objectStart);
+                charge.release();
             }
             offset++;
         }
@@ -93,6 +106,9 @@ final class ObjectSplitter {
             isInString = true;
         } else if (next == '{' || next == '[') {
             depth++;
+            values++;
+        } else if (next == ',') {
+            values++;
         } else if (next == '}' || next == ']') {
             depth--;
         }
@@ -105,9 +121,26 @@ final class ObjectSplitter {
             throw RefusedRequestException.tooLarge("the object at offset " + objectStart + " has more than " + maxBytes
                     + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
         }
+        charge((long) object.size() + count);
         byte[] some = new byte[count];
         bytes.get(from, some);
         object.writeBytes(some);
+    }
+
+    private void charge(long bytes) {
+        long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
+        if (parsed > Math.max(2L * maxBytes, MemoryBudget.FREE_BYTES)) {
+            throw RefusedRequestException.tooLarge("the object at offset " + objectStart + " has " + values
+                    + " values or more, which would take more than " + 2L * maxBytes
+                    + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
+        }
+        charge.cover(parsed);
+    }
+
+    /** Releases the part of an object that it holds. */
+    void close() {
+        object = new ByteArrayOutputStream(0);
+        charge.close();
     }
 
     /** Whether the last object is complete. */

@@ -46,6 +46,11 @@ public final class Outgoing {
         return new MessageDecoder(FrameLimits.DEFAULT, posted);
     }
 
+    /** An account in the same budget, for JSON. The caller closes it. */
+    MemoryBudget.Charge newCharge() {
+        return posted.open();
+    }
+
     /** Why a message may not be sent; null if it may. */
     public @Nullable DropReason check(Message message) {
         @Nullable DropReason reason = rules.checkSent(message);

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.http.Json;
 import dev.rafthttp.sidecar.http.RequestBody;
@@ -17,16 +18,18 @@ public final class PostedJson implements RequestBody.Sink {
     static final int MAX_BYTES = Math.min(16 << 20, HeapLimits.OF_JVM.postBytes());
 
     private final PostedMessages posted;
-    private final ObjectSplitter objects = new ObjectSplitter(MAX_BYTES, this::send);
+    private final ObjectSplitter objects;
     private boolean isAny;
 
     public PostedJson(PostedMessages posted) {
         this.posted = posted;
+        this.objects = new ObjectSplitter(MAX_BYTES, posted.newCharge(), this::send);
     }
 
     @Override
     public boolean bytes(ByteBuffer arrived) {
         if (posted.isClosing()) {
+            objects.close();
             posted.answerEarly();
             return false;
         }
@@ -34,7 +37,11 @@ public final class PostedJson implements RequestBody.Sink {
             objects.split(arrived);
             return true;
         } catch (IllegalArgumentException e) {
+            objects.close();
             posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
+        } catch (NoRoomException e) {
+            objects.close();
+            posted.refuseForMemory(objects.objectStart(), e);
         }
         return false;
     }
@@ -62,6 +69,7 @@ public final class PostedJson implements RequestBody.Sink {
 
     @Override
     public void end() {
+        objects.close();
         if (!objects.isBetweenObjects()) {
             posted.refuse(
                     HttpStatus.BAD_REQUEST_400,
@@ -79,6 +87,7 @@ public final class PostedJson implements RequestBody.Sink {
 
     @Override
     public void failed(Throwable cause) {
+        objects.close();
         posted.failed(cause, objects.offset());
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.messages;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.FatalErrors;
@@ -81,6 +82,11 @@ public final class PostedMessages {
     /** A decoder for a body with frames. The caller closes it. */
     MessageDecoder newDecoder() {
         return outgoing.newDecoder();
+    }
+
+    /** An account for the memory of a body with JSON. The caller closes it. */
+    MemoryBudget.Charge newCharge() {
+        return outgoing.newCharge();
     }
 
     /** Counts a message that may not be sent. */

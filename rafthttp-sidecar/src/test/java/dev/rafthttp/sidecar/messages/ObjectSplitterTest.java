@@ -3,6 +3,8 @@ package dev.rafthttp.sidecar.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.sidecar.http.RefusedRequestException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ObjectSplitterTest {
+    private final MemoryBudget budget = new MemoryBudget(1 << 20);
     private static final int MAX_BYTES = 40;
 
     private final List<String> objects = new ArrayList<>();
@@ -18,7 +21,9 @@ class ObjectSplitterTest {
     private ObjectSplitter splitter() {
         objects.clear();
         return new ObjectSplitter(
-                MAX_BYTES, (utf8, start) -> objects.add(start + " " + StandardCharsets.UTF_8.decode(utf8)));
+                MAX_BYTES,
+                budget.open(),
+                (utf8, start) -> objects.add(start + " " + StandardCharsets.UTF_8.decode(utf8)));
     }
 
     private static ByteBuffer bytes(String text) {
@@ -72,5 +77,29 @@ class ObjectSplitterTest {
 
         assertThat(splitter.isBetweenObjects()).isFalse();
         assertThat(splitter.objectStart()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldRefuseASmallObjectWhenItsValuesWouldFillTheHeap() {
+        ByteBuffer entries = StandardCharsets.UTF_8.encode("{\"entries\":[" + "{},".repeat(10_000));
+
+        assertThatThrownBy(() -> large().split(entries))
+                .hasMessageContaining("20001 values or more, which would take more than 2097152 bytes");
+    }
+
+    @Test
+    void shouldHaveNoRoomWhileAnotherBodyHoldsAnUnfinishedObject() {
+        ByteBuffer unfinished = StandardCharsets.UTF_8.encode("{\"context\":\"" + "A".repeat(400_000));
+        ObjectSplitter first = large();
+        first.split(unfinished.duplicate());
+
+        assertThatThrownBy(() -> large().split(unfinished)).isInstanceOf(NoRoomException.class);
+
+        first.split(StandardCharsets.UTF_8.encode("\"}"));
+        assertThat(budget.bytes()).isZero();
+    }
+
+    private ObjectSplitter large() {
+        return new ObjectSplitter(1 << 20, budget.open(), (object, start) -> {});
     }
 }
