@@ -1821,7 +1821,8 @@ components:
         underWay:
           description: >-
             The number of messages that have left the queue, and that the peer has not confirmed yet. For a stream of
-            etcd's dialect, only the messages that are being written.
+            etcd's dialect, only the messages that are being written. It is 0 once the stream is idle, because the peer
+            never confirms a message that it drops.
           allOf:
             - $ref: "#/components/schemas/Count"
         sent:

@@ -49,7 +49,8 @@ public record PeerStatus(
      * @param attached whether a stream is attached; always false for the pipeline
      * @param queuedMessages how many messages wait
      * @param queuedBytes their encoded size, in bytes
-     * @param underWay how many messages have left the queue, and are not confirmed yet. On a stream of
+     * @param underWay how many messages have left the queue, and are not confirmed yet; 0 once the stream is
+     *     idle, because the peer never confirms what it drops. On a stream of
      *     {@link Dialect#ETCD}, how many are not written yet. Snapshots with databases are not counted
      * @param sent how many messages were written to a stream or post, perhaps only in part. If no connection could be
      *     made for a post, its message is counted as {@link DropReason#UNREACHABLE} instead

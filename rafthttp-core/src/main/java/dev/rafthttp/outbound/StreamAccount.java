@@ -20,6 +20,9 @@ final class StreamAccount {
     /** How many messages had been sent at the last link heartbeat. */
     private long sentAtHeartbeat;
 
+    /** The same for the last link heartbeat that followed another without a message between them. */
+    private long sentAtSilence;
+
     private boolean ended;
 
     /** @param acknowledged whether the other end sends acknowledgements */
@@ -45,6 +48,7 @@ final class StreamAccount {
         if (isSilent) {
             // What the other end has not confirmed by now, it has dropped.
             heartbeats.forgetAbove(delivered);
+            sentAtSilence = sent;
         }
         heartbeats.add(nowNanos, isSilent ? delivered : sent);
         sentAtHeartbeat = sent;
@@ -72,13 +76,16 @@ final class StreamAccount {
     /** The stream has closed. Returns how many messages are in doubt. */
     synchronized long end() {
         ended = true;
-        return underWay();
-    }
-
-    /** How many messages would be in doubt if the stream closed now. */
-    synchronized long underWay() {
         // WIRE: in etcd's dialect nothing is acknowledged. Messages that were written completely count as sent and
         // nothing more. Messages that were not written completely are in doubt.
         return sent - (acknowledged ? delivered : written);
+    }
+
+    /**
+     * How many messages the stream still has to bring to the other end. A message that the other end drops is never
+     * acknowledged, so it counts only until the stream has been silent from one link heartbeat to the next.
+     */
+    synchronized long underWay() {
+        return sent - (acknowledged ? Math.max(delivered, sentAtSilence) : written);
     }
 }

@@ -145,6 +145,18 @@ class PeerLifeTest {
     }
 
     @Test
+    void shouldNotCountAMessageAsUnderWayForEverWhenThePeerDropsIt() {
+        bench.peer.start();
+        bench.attach(StreamType.MESSAGE, message);
+        bench.send(TestMessages.heartbeat(1));
+
+        bench.surroundings.scheduler.advance(Duration.ofMillis(1200));
+
+        assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();
+        assertThat(bench.status(Lane.MESSAGE).underWay()).isZero();
+    }
+
+    @Test
     void shouldLeaveNothingToTheSchedulerWhenClosed() {
         bench.peer.start();
         assertThat(bench.surroundings.scheduler.pending()).isPositive();

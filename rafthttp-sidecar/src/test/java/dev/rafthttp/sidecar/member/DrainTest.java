@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
@@ -24,6 +25,7 @@ class DrainTest extends SidecarFixture {
 
         a.close();
 
-        assertThat(firstPeerOf(nodeB).get("received").getAsLong()).isOne();
+        await().untilAsserted(() ->
+                assertThat(firstPeerOf(nodeB).get("received").getAsLong()).isOne());
     }
 }
