@@ -36,6 +36,7 @@ final class Attacks implements Callable<Integer> {
     private static final int SIZE = 128;
     private static final int WINDOW = 2_048;
     private static final int ATTACK_WARM_UP_SECONDS = 5;
+    private static final int SETTLE_SECONDS = 2;
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -117,12 +118,14 @@ final class Attacks implements Callable<Integer> {
     private String row(Attack attack, Victim victim, SidecarLink link, LossyLoad load, Vitals vitals)
             throws IOException {
         warmUp(attack, victim, link, load);
+        settle(link, load);
         long heapBefore = vitals.liveBytes();
         Traffic before = Traffic.NONE;
         Traffic during = Traffic.NONE;
         int threadsBefore = 0;
         int threads = 0;
         for (int i = 0; i < rounds; i++) {
+            settle(link, load);
             vitals.takeMostThreads();
             before = before.and(traffic(link, load, () -> 0));
             threadsBefore = Math.max(threadsBefore, vitals.takeMostThreads());
@@ -133,6 +136,7 @@ final class Attacks implements Callable<Integer> {
             }
         }
         String recovered = recovered(link, load, before.paced.p99Nanos());
+        settle(link, load);
         long heap = vitals.liveBytes();
         return Lines.format(
                 "| `%s`: %s | %.0f %% of %.0f | %.2f × %.0f µs | %.0f → %.0f %% | %.0f %% | %d → %d | %d → %d | %d | %s |",
@@ -159,6 +163,11 @@ final class Attacks implements Callable<Integer> {
             attacker.begin();
             load.full(link, WINDOW, TimeUnit.SECONDS.toNanos(Math.min(warmUpSeconds, ATTACK_WARM_UP_SECONDS)));
         }
+    }
+
+    /** Requests of the last attacker may still wait for their turn. They must not count as the time without an attack. */
+    private void settle(SidecarLink link, LossyLoad load) {
+        load.paced(link, TimeUnit.SECONDS.toNanos(Math.min(warmUpSeconds, SETTLE_SECONDS)));
     }
 
     private Traffic traffic(SidecarLink link, LossyLoad load, LongSupplier attackerNanos) {
