@@ -1,5 +1,6 @@
 package dev.rafthttp.client;
 
+import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
@@ -282,8 +283,22 @@ final class StreamDialer implements DialledStream.Listener {
             return false;
         }
         long pause = environment.random().nextLong(within.toNanos() + 1);
-        environment.scheduler().schedule(() -> environment.executor().execute(this::renew), pause);
+        renewalStep(() -> environment.scheduler().schedule(this::beginRenewal, pause));
         return true;
+    }
+
+    private void beginRenewal() {
+        renewalStep(() -> Handover.give(() -> renewalStep(this::renew), environment.executor()));
+    }
+
+    /** If a step throws, the next look at the certificates begins the renewal again. */
+    private void renewalStep(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException | Error e) {
+            renewing.set(false);
+            throw e;
+        }
     }
 
     private boolean isOpen() {
