@@ -316,4 +316,16 @@ class RefusedDialTest extends DialFixture {
         assertThat(bodyBytes).hasValue(0);
         assertThat(lane(manager, Lane.MESSAGE).attached()).isFalse();
     }
+
+    @Test
+    void shouldGiveUpTheDialWhenTheHeadOfItsAnswerDoesNotEnd() {
+        peer.on(STREAM_MESSAGE, (head, in, out) -> {
+            out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\nX-Endless: " + "a".repeat(16 << 10)));
+            in.transferTo(OutputStream.nullOutputStream());
+        });
+
+        start(config().dialTimeout(Duration.ofMinutes(5)), peer.url());
+
+        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 2);
+    }
 }

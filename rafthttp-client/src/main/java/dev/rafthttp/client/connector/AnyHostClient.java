@@ -15,6 +15,9 @@ public class AnyHostClient extends HttpClient {
     /** A host that Jetty accepts. No request goes there. */
     private static final String STAND_IN = "host.invalid";
 
+    /** Of an answer, as of a request. By default Jetty collects a head until the heap is full. */
+    private static final int MAX_HEAD_BYTES = 8 << 10;
+
     /** Makes a client over Jetty's default transport, with or without TLS. */
     public AnyHostClient() {}
 
@@ -36,6 +39,12 @@ public class AnyHostClient extends HttpClient {
                 + text.substring(start + url.getRawAuthority().length()));
         Request request = super.newRequest(asJettyTakesIt).host(host.name());
         return request.port(host.port() < 0 ? request.getPort() : host.port());
+    }
+
+    @Override
+    protected void doStart() throws Exception {
+        setMaxResponseHeadersSize(MAX_HEAD_BYTES);
+        super.doStart();
     }
 
     @Override
