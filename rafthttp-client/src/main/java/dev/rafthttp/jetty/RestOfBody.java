@@ -1,15 +1,16 @@
 package dev.rafthttp.jetty;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
@@ -17,12 +18,15 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * all, or has closed the connection, or the time is over. If a connection were closed with unread bytes, it would be
  * reset, and a client that writes its whole body before it reads would lose the answer.
  *
- * <p>Holds no thread while nothing arrives. Ends the exchange once.
+ * <p>Holds no thread while nothing arrives. Ends the exchange once, and only on the thread that reads. Jetty
+ * itself reads when an exchange ends. If another thread read at that moment, a buffer would return to the pool twice, and
+ * two connections would share it; docs/adr/0034.
  */
 public final class RestOfBody implements ContentReader.Sink {
     /** nginx continues to read for the same time, its {@code lingering_time}. */
     private static final long LINGER_MILLIS = 30_000;
 
+    private final Closeable connection;
     private final Callback exchange;
     private volatile Scheduler.Task timer = () -> false;
     private final AtomicBoolean isOver = new AtomicBoolean();
@@ -30,9 +34,11 @@ public final class RestOfBody implements ContentReader.Sink {
     /**
      * Makes a sink for a body that is being read already. Call after the answer was written.
      *
+     * @param connection closed when the time is over, so that the reader fails
      * @param exchange ended when nothing more is read
      */
-    public RestOfBody(Callback exchange) {
+    public RestOfBody(Closeable connection, Callback exchange) {
+        this.connection = connection;
         this.exchange = exchange;
     }
 
@@ -43,6 +49,7 @@ public final class RestOfBody implements ContentReader.Sink {
      * @param request the headers of the request
      * @param answer the headers of the answer, which has not been written
      * @param body must have no other reader once the answer has been written
+     * @param connection closed when the time is over
      * @param executor takes over from the selector's thread if a body never pauses
      * @param scheduler measures the 30 seconds
      * @return to be called when the answer has been written: reads the rest of the body, and then ends the exchange
@@ -51,6 +58,7 @@ public final class RestOfBody implements ContentReader.Sink {
             HttpFields request,
             HttpFields.Mutable answer,
             Content.Source body,
+            Closeable connection,
             Executor executor,
             Scheduler scheduler,
             Callback exchange) {
@@ -58,7 +66,7 @@ public final class RestOfBody implements ContentReader.Sink {
             return exchange;
         }
         answer.put(HttpHeader.CONNECTION, "close");
-        return Callback.from(() -> discard(body, executor, scheduler, exchange), exchange::failed);
+        return Callback.from(() -> discard(body, connection, executor, scheduler, exchange), exchange::failed);
     }
 
     /** Whether the headers of a request announce a body of any length. */
@@ -70,20 +78,23 @@ public final class RestOfBody implements ContentReader.Sink {
      * Reads a body that has no reader, for at most 30 seconds, and then ends the exchange. Call after the answer was
      * written.
      */
-    public static void discard(Content.Source body, Executor executor, Scheduler scheduler, Callback exchange) {
-        new ContentReader(body, executor, limited(scheduler, exchange)).start();
+    public static void discard(
+            Content.Source body, Closeable connection, Executor executor, Scheduler scheduler, Callback exchange) {
+        new ContentReader(body, executor, limited(connection, scheduler, exchange)).start();
     }
 
     /** Does what the constructor does, and gives up after 30 seconds. */
-    public static RestOfBody limited(Scheduler scheduler, Callback exchange) {
-        RestOfBody rest = new RestOfBody(exchange);
+    public static RestOfBody limited(Closeable connection, Scheduler scheduler, Callback exchange) {
+        RestOfBody rest = new RestOfBody(connection, exchange);
         rest.timer = scheduler.schedule(rest::giveUp, LINGER_MILLIS, TimeUnit.MILLISECONDS);
         return rest;
     }
 
-    /** Ends the exchange, unless it has ended. Nothing more is read. Any thread. */
+    /** Closes the connection, unless the exchange has ended. The reader then fails, and ends it. Any thread. */
     public void giveUp() {
-        fail(new TimeoutException("the sender continues for too long although it was answered"));
+        if (!isOver.get()) {
+            IO.close(connection);
+        }
     }
 
     @Override
@@ -105,10 +116,6 @@ public final class RestOfBody implements ContentReader.Sink {
     /** The answer has been written. Only the end of the exchange remains to be told. */
     @Override
     public void failed(Throwable cause) {
-        fail(cause);
-    }
-
-    private void fail(Throwable cause) {
         if (isOver.compareAndSet(false, true)) {
             timer.cancel();
             exchange.failed(cause);

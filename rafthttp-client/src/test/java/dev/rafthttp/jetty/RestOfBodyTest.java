@@ -3,10 +3,11 @@ package dev.rafthttp.jetty;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.content.AsyncContent;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.Test;
 class RestOfBodyTest {
     private final Scheduler scheduler = new ScheduledExecutorScheduler("test", true);
     private final Callback.Completable exchange = new Callback.Completable();
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private final Closeable connection = () -> closed.set(true);
 
     @BeforeEach
     void start() throws Exception {
@@ -32,7 +35,7 @@ class RestOfBodyTest {
     }
 
     private Callback lingering(HttpFields request, HttpFields.Mutable answer, AsyncContent body) {
-        return RestOfBody.lingering(request, answer, body, Runnable::run, scheduler, exchange);
+        return RestOfBody.lingering(request, answer, body, connection, Runnable::run, scheduler, exchange);
     }
 
     @Test
@@ -61,23 +64,31 @@ class RestOfBodyTest {
     }
 
     @Test
-    void shouldEndTheExchangeAndReadNoFurtherWhenItGivesUp() {
-        RestOfBody rest = RestOfBody.limited(scheduler, exchange);
+    void shouldCloseTheConnectionAndLeaveTheEndToTheReaderWhenItGivesUp() {
+        RestOfBody rest = RestOfBody.limited(connection, scheduler, exchange);
 
         rest.giveUp();
 
-        assertThatThrownBy(() -> exchange.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(TimeoutException.class);
+        assertThat(closed).isTrue();
+        assertThat(exchange.isDone())
+                .as("whether it has ended while the reader may be reading")
+                .isFalse();
+
+        rest.failed(new IOException("closed"));
+
+        assertThatThrownBy(() -> exchange.get(20, TimeUnit.SECONDS)).hasRootCauseMessage("closed");
         assertThatThrownBy(() -> rest.bytes(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
     }
 
     @Test
     void shouldEndTheExchangeOnceWhenTheBodyBreaksAfterItsEnd() throws Exception {
-        RestOfBody rest = RestOfBody.limited(scheduler, exchange);
+        RestOfBody rest = RestOfBody.limited(connection, scheduler, exchange);
 
         rest.end();
         rest.failed(new IOException("reset"));
         rest.giveUp();
 
         assertThat(exchange.get(20, TimeUnit.SECONDS)).isNull();
+        assertThat(closed).isFalse();
     }
 }

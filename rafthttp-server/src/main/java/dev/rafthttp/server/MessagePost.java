@@ -111,7 +111,7 @@ final class MessagePost implements ContentReader.Sink {
         charge.close();
         answer(refused);
         exchange.getResponse().flushBuffer();
-        rest = RefusedBody.linger(exchange, environment.scheduler());
+        rest = RefusedBody.linger(exchange, connection, environment.scheduler());
     }
 
     private static RefusedException noRoom(OutOfMemoryError cause) {

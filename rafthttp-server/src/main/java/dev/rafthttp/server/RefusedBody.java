@@ -4,16 +4,18 @@ import dev.rafthttp.jetty.ContentReader;
 import dev.rafthttp.jetty.RestOfBody;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Scheduler;
+import dev.rafthttp.server.connector.Visitors;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.util.Callback;
 
 /**
  * Lets a sender see that its request was refused, by reading the rest of the body; {@link RestOfBody} says why. The
- * request is completed at the end of the body or when the time is over, whichever comes first.
+ * connection is closed if the body has not ended when the time is over.
  */
 final class RefusedBody {
     /** Go's server waits for the same time, its {@code rstAvoidanceDelay}. */
@@ -31,15 +33,21 @@ final class RefusedBody {
         if (request.getHeader("Expect") != null) {
             return;
         }
-        RestOfBody rest = linger(Exchanges.open(request), environment.scheduler());
+        RestOfBody rest = linger(Exchanges.open(request), Exchanges.metaData(request), environment.scheduler());
         new ContentReader(Exchanges.body(request), environment.executor(), rest).start();
     }
 
     /** Makes a sink for the rest of a body that is being read already. Call after the refusal was flushed. */
-    static RestOfBody linger(AsyncContext exchange, Scheduler scheduler) {
+    static RestOfBody linger(AsyncContext exchange, ConnectionMetaData connection, Scheduler scheduler) {
         Runnable complete = () -> Exchanges.complete(exchange);
-        RestOfBody body = new RestOfBody(Callback.from(complete));
+        RestOfBody body = new RestOfBody(() -> cut(connection), Callback.from(complete));
         scheduler.schedule(body::giveUp, LINGER_NANOS);
         return body;
+    }
+
+    /** To read for half a second may have taken as much of a core, so the next requests of this sender wait sooner. */
+    private static void cut(ConnectionMetaData connection) {
+        connection.getConnection().getEndPoint().close();
+        Visitors.unusable(connection);
     }
 }

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -53,12 +54,17 @@ final class ValueBody implements ContentReader.Sink {
                             request.getHeaders(),
                             response.getHeaders(),
                             request,
+                            connection(request),
                             components.getExecutor(),
                             components.getScheduler(),
                             callback));
         } else {
             new ValueBody(request, response, callback, taker).reader.start();
         }
+    }
+
+    private static EndPoint connection(Request request) {
+        return request.getConnectionMetaData().getConnection().getEndPoint();
     }
 
     private static void refuse(Response response, Callback written) {
@@ -89,12 +95,12 @@ final class ValueBody implements ContentReader.Sink {
     }
 
     private void refused() {
-        rest = RestOfBody.limited(request.getComponents().getScheduler(), callback);
+        rest = RestOfBody.limited(connection(request), request.getComponents().getScheduler(), callback);
         reader.resume();
     }
 
     private void unheard(Throwable cause) {
-        RestOfBody unread = new RestOfBody(callback);
+        RestOfBody unread = new RestOfBody(connection(request), callback);
         unread.failed(cause);
         rest = unread;
         reader.resume();

@@ -77,6 +77,7 @@ public final class CertifiedPosts extends Handler.Wrapper {
                 request.getHeaders(),
                 response.getHeaders(),
                 request,
+                request.getConnectionMetaData().getConnection().getEndPoint(),
                 request.getComponents().getExecutor(),
                 request.getComponents().getScheduler(),
                 callback);

@@ -75,6 +75,7 @@ public final class RefusedBody {
                 request.getHeaders(),
                 response.getHeaders(),
                 request,
+                request.getConnectionMetaData().getConnection().getEndPoint(),
                 components.getExecutor(),
                 components.getScheduler(),
                 exchange);
@@ -86,6 +87,11 @@ public final class RefusedBody {
      */
     public static void readRest(Request request, Callback exchange) {
         Components components = request.getComponents();
-        RestOfBody.discard(request, components.getExecutor(), components.getScheduler(), exchange);
+        RestOfBody.discard(
+                request,
+                request.getConnectionMetaData().getConnection().getEndPoint(),
+                components.getExecutor(),
+                components.getScheduler(),
+                exchange);
     }
 }

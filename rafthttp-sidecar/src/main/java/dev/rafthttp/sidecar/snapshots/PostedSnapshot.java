@@ -433,12 +433,17 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
             Json.answer(response, callback, status, json);
         } else {
             Callback rest = RefusedBody.lingering(request, response, callback);
-            Json.answer(response, Callback.from(() -> afterDemand(rest::succeeded), rest::failed), status, json);
+            Json.answer(
+                    response,
+                    Callback.from(
+                            () -> afterDemand(rest::succeeded), failure -> afterDemand(() -> rest.failed(failure))),
+                    status,
+                    json);
         }
     }
 
     /**
-     * Runs a task that may ask Jetty for more bytes. If Jetty has already been asked, the task waits until it has
+     * Runs a task that may ask Jetty for more bytes, or end the exchange. If Jetty has already been asked, the task waits until it has
      * answered.
      */
     private void afterDemand(Runnable task) {

@@ -335,6 +335,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             Callback callback,
             Throwable failure) {
         posts.answered(request, answer.getStatus());
+        ((RelayedRequest) request).abandon();
         super.onProxyToClientResponseFailure(request, onward, answer, response, callback, failure);
     }
 
@@ -349,6 +350,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         if (posts.answerRefused(request, response, callback)) {
             return;
         }
+        ((RelayedRequest) request).abandon();
         posts.failed(request);
         log(onward, failure);
         request.getConnectionMetaData().getConnection().getEndPoint().close(failure);

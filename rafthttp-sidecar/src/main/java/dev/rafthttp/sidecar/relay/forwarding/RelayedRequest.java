@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * A request on its way to the next hop. If the answer comes before the end of the body, {@link #leave} takes the body away from the
  * next hop's reader, which gets a failure, and {@link #rest} gives what is left of the body to another reader.
  *
- * <p>Any thread. Reads are guarded by this. Both readers may demand more, but Jetty takes one demand at a time. {@link
+ * <p>Any thread. Jetty reads the connection within {@code read}, {@code demand} and {@code fail}, and two threads must
+ * never do that at once (docs/adr/0034). So these calls are guarded by this.
+ *
+ * <p>Both readers may demand more, but Jetty takes one demand at a time. {@link
  * #wanted} holds the latest. The demand of the rest's reader is never replaced.
  */
 final class RelayedRequest extends Request.Wrapper {
@@ -50,13 +53,13 @@ final class RelayedRequest extends Request.Wrapper {
     }
 
     @Override
-    public void demand(Runnable more) {
-        if (wanted.compareAndSet(null, more)) {
+    public synchronized void demand(Runnable more) {
+        if (!left && wanted.compareAndSet(null, more)) {
             super.demand(this::more);
         }
     }
 
-    private void demandOfTheRest(Runnable more) {
+    private synchronized void demandOfTheRest(Runnable more) {
         if (wanted.getAndSet(more) == null) {
             super.demand(this::more);
         }
@@ -64,27 +67,34 @@ final class RelayedRequest extends Request.Wrapper {
 
     private void more() {
         Runnable next = wanted.getAndSet(null);
-        if (next != null) {
+        if (next == null) {
+            return;
+        }
+        if (Thread.holdsLock(this)) {
+            // Jetty calls back within a demand if it finds bytes. A reader must not run under the lock.
+            getComponents().getExecutor().execute(next);
+        } else {
             next.run();
         }
     }
 
     @Override
-    public void fail(Throwable failure) {
-        if (!isLeft()) {
+    public synchronized void fail(Throwable failure) {
+        if (!left) {
             super.fail(failure);
         }
     }
 
     @Override
-    public void fail(Throwable failure, boolean last) {
-        if (!isLeft()) {
+    public synchronized void fail(Throwable failure, boolean last) {
+        if (!left) {
             super.fail(failure, last);
         }
     }
 
-    private synchronized boolean isLeft() {
-        return left;
+    /** Ends the reading for the next hop, because the exchange has failed. When this returns, the exchange may be ended. */
+    synchronized void abandon() {
+        left = true;
     }
 
     /**
@@ -94,7 +104,7 @@ final class RelayedRequest extends Request.Wrapper {
      */
     synchronized boolean leave() {
         boolean isAwaited = !read && getHeaders().contains(HttpHeader.EXPECT);
-        left = !ended && !isAwaited;
+        left |= !ended && !isAwaited;
         return left;
     }
 
