@@ -168,7 +168,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
 
     private void read(Response response, Content.Source content) {
         answer = content;
-        ContentReader begun = new ContentReader(content, environment.executor(), this);
+        ContentReader begun = ContentReader.ofAnswer(content, environment.executor(), this);
         reader = begun;
         turn.whenComplete((ended, failure) -> {
             accept();

@@ -30,12 +30,16 @@ public final class ContentReader {
     private final Content.Source source;
     private final Executor executor;
     private final Sink sink;
-    private final Runnable available = Invocable.from(InvocationType.NON_BLOCKING, () -> read(TURN_BYTES));
-    private final Runnable rest = () -> read(Long.MAX_VALUE);
+    private final boolean readsOnlyInCallbacks;
+    private final Runnable available = Invocable.from(InvocationType.NON_BLOCKING, this::readAvailable);
+    private final Runnable rest = this::readRest;
     private final AtomicReference<State> state = new AtomicReference<>(State.READING);
 
     /** What the sink has not taken yet. Owned by the reading thread. */
     private Content.@Nullable Chunk left;
+
+    /** The thread of the executor that continues now. If the source calls back on it, its turn has no limit. */
+    private volatile @Nullable Thread continuing;
 
     private enum State {
         READING,
@@ -66,15 +70,29 @@ public final class ContentReader {
     }
 
     /**
-     * Makes a reader; nothing is read before {@link #start}.
+     * Makes a reader for the body of a request; nothing is read before {@link #start}.
      *
      * @param source must have no other reader
      * @param executor its threads continue after a turn of the selector's thread, and after a pause
      */
     public ContentReader(Content.Source source, Executor executor, Sink sink) {
+        this(source, executor, sink, false);
+    }
+
+    private ContentReader(Content.Source source, Executor executor, Sink sink, boolean readsOnlyInCallbacks) {
         this.source = source;
         this.executor = executor;
         this.sink = sink;
+        this.readsOnlyInCallbacks = readsOnlyInCallbacks;
+    }
+
+    /**
+     * Does what the constructor does, for the body of an answer in Jetty's client. Any thread may abort that exchange.
+     * Jetty lets an abort wait for a callback, but not for a read outside of one. So this reader reads only in
+     * callbacks; docs/adr/0034.
+     */
+    public static ContentReader ofAnswer(Content.Source source, Executor executor, Sink sink) {
+        return new ContentReader(source, executor, sink, true);
     }
 
     /** Begins to read. A sender that waits for {@code 100 Continue} gets it. Call once. */
@@ -97,12 +115,26 @@ public final class ContentReader {
         }
     }
 
-    private void read(long turnBytes) {
+    private void readAvailable() {
+        read(Thread.currentThread().equals(continuing) ? Long.MAX_VALUE : TURN_BYTES, true);
+    }
+
+    private void readRest() {
+        continuing = Thread.currentThread();
+        try {
+            read(Long.MAX_VALUE, !readsOnlyInCallbacks);
+        } finally {
+            continuing = null;
+        }
+    }
+
+    /** @param mayReadSource false to offer only what the sink has left, and then to demand a callback */
+    private void read(long turnBytes, boolean mayReadSource) {
         try {
             long turn = turnBytes;
             // An executor may run a task late that it has rejected. By then the source may belong to another request.
             while (turn > 0 && state.get() != State.OVER) {
-                Content.Chunk chunk = left == null ? source.read() : left;
+                Content.Chunk chunk = left == null && mayReadSource ? source.read() : left;
                 if (chunk == null) {
                     source.demand(available);
                     return;

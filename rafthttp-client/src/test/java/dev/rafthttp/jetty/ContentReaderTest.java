@@ -33,6 +33,7 @@ class ContentReaderTest {
         private final Queue<Content.Chunk> arrived = new ArrayDeque<>();
         private final AtomicInteger held = new AtomicInteger();
         private @Nullable Runnable demand;
+        private boolean callsBackAtOnce;
 
         /** More arrives, whether or not it is demanded. */
         void add(int bytes, boolean last) {
@@ -57,6 +58,9 @@ class ContentReaderTest {
         public void demand(Runnable callback) {
             assertThat(demand).isNull();
             demand = callback;
+            if (callsBackAtOnce && !arrived.isEmpty()) {
+                arrive();
+            }
         }
 
         @Override
@@ -124,6 +128,39 @@ class ContentReaderTest {
         assertThat(taken.pieces).hasSize(10);
         assertThat(pool.pending()).isZero();
         assertThat(source.demand).isNotNull();
+    }
+
+    @Test
+    void shouldOfferWhatWasLeftButReadOnlyInACallbackWhenAnAnswerIsResumed() {
+        ContentReader answer = ContentReader.ofAnswer(source, pool, taken);
+        taken.isFull = true;
+        answer.start();
+        source.add(10, false);
+        source.add(20, false);
+        source.arrive();
+
+        taken.isFull = false;
+        answer.resume();
+        pool.runAll();
+        assertThat(taken.pieces).containsExactly(10);
+
+        source.arrive();
+        assertThat(taken.pieces).containsExactly(10, 20);
+    }
+
+    @Test
+    void shouldNotHandAnAnswerOverAgainWhenTheCallbackComesOnTheExecutor() {
+        source.callsBackAtOnce = true;
+        for (int i = 0; i < 10; i++) {
+            source.add(ContentReader.TURN_BYTES / 2, false);
+        }
+        ContentReader.ofAnswer(source, pool, taken).start();
+        assertThat(taken.pieces).hasSize(2);
+
+        pool.runNext();
+
+        assertThat(taken.pieces).hasSize(10);
+        assertThat(pool.pending()).isZero();
     }
 
     @Test
