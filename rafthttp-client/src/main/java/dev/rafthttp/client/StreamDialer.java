@@ -1,6 +1,5 @@
 package dev.rafthttp.client;
 
-import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
@@ -13,6 +12,7 @@ import dev.rafthttp.member.Dialect;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Backoff;
+import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.net.URI;
 import java.time.Duration;
