@@ -17,6 +17,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.events.EventLog;
 import dev.rafthttp.sidecar.events.MemberNames;
 import dev.rafthttp.sidecar.events.NodeEvents;
+import dev.rafthttp.sidecar.http.NoConnection;
 import dev.rafthttp.sidecar.http.RequestBody;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -32,11 +33,8 @@ import java.util.Map;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.server.Components;
-import org.eclipse.jetty.server.ConnectionMetaData;
-import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +47,6 @@ public class PostedMessagesFuzzTest {
     private static final MemberId PEER = MemberId.parse("b");
     private static final List<Message> OFFERED = new ArrayList<>();
     private static final Outgoing OUTGOING = outgoing();
-    private static final Server SERVER = new Server();
 
     /** How a body was answered, and what was sent until then. */
     private record Outcome(int status, JsonObject answer, List<Message> sent) {
@@ -129,12 +126,10 @@ public class PostedMessagesFuzzTest {
         Scheduler scheduler = Doing.as(Scheduler.class, (method, given) -> (Scheduler.Task) () -> true);
         Components components =
                 Doing.as(Components.class, (method, given) -> method.equals("getScheduler") ? scheduler : null);
-        Connector connector = Doing.as(Connector.class, (method, given) -> SERVER);
-        ConnectionMetaData connection = Doing.as(ConnectionMetaData.class, (method, given) -> connector);
         return Doing.as(Request.class, (method, given) -> switch (method) {
             case "getHeaders" -> HttpFields.EMPTY;
             case "getComponents" -> components;
-            case "getConnectionMetaData" -> connection;
+            case "getConnectionMetaData" -> NoConnection.META_DATA;
             default -> throw new AssertionError(method);
         });
     }

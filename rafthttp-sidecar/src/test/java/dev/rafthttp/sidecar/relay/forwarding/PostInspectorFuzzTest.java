@@ -14,6 +14,7 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.options.Limits;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.http.NoConnection;
 import dev.rafthttp.sidecar.relay.faults.PostFaults;
 import dev.rafthttp.sidecar.relay.traffic.Traffic;
 import java.io.ByteArrayOutputStream;
@@ -27,7 +28,6 @@ import java.util.function.Function;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Components;
-import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.HttpStream;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -126,7 +126,7 @@ public class PostInspectorFuzzTest {
                     HttpStream wrapped = ((Function<HttpStream, HttpStream>) given[0]).apply(stream);
                     yield atEnd.add(wrapped::succeeded);
                 }
-                case "getConnectionMetaData" -> Doing.as(ConnectionMetaData.class, (ignored, none) -> null);
+                case "getConnectionMetaData" -> NoConnection.META_DATA;
                 case "getComponents" -> Doing.as(Components.class, (ignored, none) -> null);
                 default -> throw new AssertionError(method);
             };
