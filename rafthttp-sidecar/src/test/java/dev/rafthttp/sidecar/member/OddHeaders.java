@@ -95,8 +95,10 @@ public final class OddHeaders {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), url.getPort())) {
             socket.setSoTimeout(SILENCE_MILLIS);
             String host = head.contains("\nHost:") ? "" : "Host: localhost\n";
+            // An empty message. Senders of snapshots without any message are slowed down to one per second.
+            String body = head.startsWith("POST /raft/snapshot") ? "\0".repeat(Long.BYTES) : "";
             socket.getOutputStream()
-                    .write((head + host + "Content-Length: 0\n\n")
+                    .write((head + host + "Content-Length: " + body.length() + "\n\n" + body)
                             .replace("\n", "\r\n")
                             .getBytes(StandardCharsets.ISO_8859_1));
             return new String(socket.getInputStream().readNBytes(STATUS_BYTES), StandardCharsets.ISO_8859_1);
