@@ -42,7 +42,7 @@ public record FaultScript(List<Step> steps, Optional<Duration> end) {
         }
     }
 
-    private static FaultScript parse(JsonObject script, Function<String, Optional<MemberId>> names) {
+    static FaultScript parse(JsonObject script, Function<String, Optional<MemberId>> names) {
         Mistakes mistakes = new Mistakes();
         FaultPlan.checkFields("", script, Set.of("seed", "steps", "end"), mistakes);
         JsonElement seed = script.get("seed");

@@ -32,10 +32,10 @@ final class YamlAsJson {
         if (!(content instanceof MappingNode map)) {
             throw new IllegalArgumentException("expected keys and values");
         }
-        return object(map);
+        return element(map, false).getAsJsonObject();
     }
 
-    private static JsonObject object(MappingNode map) {
+    private static JsonObject object(MappingNode map, boolean isAnchored) {
         JsonObject object = new JsonObject();
         for (NodeTuple each : map.getValue()) {
             int line = each.getKeyNode().getStartMark().getLine() + 1;
@@ -45,18 +45,26 @@ final class YamlAsJson {
             if (object.has(key.getValue())) {
                 throw new IllegalArgumentException("line " + line + ": " + key.getValue() + " is there twice");
             }
-            object.add(key.getValue(), element(each.getValueNode()));
+            object.add(key.getValue(), element(each.getValueNode(), isAnchored));
         }
         return object;
     }
 
-    private static JsonElement element(Node node) {
+    /** @param withinAnchored whether a list or map around the node has an anchor */
+    private static JsonElement element(Node node, boolean withinAnchored) {
+        boolean hasAnchor = node.getAnchor() != null && !(node instanceof ScalarNode);
+        if (hasAnchor && withinAnchored) {
+            // It could contain itself, or double in size with each line.
+            throw new IllegalArgumentException("line " + (node.getStartMark().getLine() + 1) + ": &" + node.getAnchor()
+                    + " is used within a list or map that has an anchor: expected no nested anchors");
+        }
+        boolean isAnchored = withinAnchored || hasAnchor;
         if (node instanceof MappingNode map) {
-            return object(map);
+            return object(map, isAnchored);
         }
         if (node instanceof SequenceNode list) {
             JsonArray array = new JsonArray();
-            list.getValue().forEach(each -> array.add(element(each)));
+            list.getValue().forEach(each -> array.add(element(each, isAnchored)));
             return array;
         }
         return new JsonPrimitive(((ScalarNode) node).getValue());

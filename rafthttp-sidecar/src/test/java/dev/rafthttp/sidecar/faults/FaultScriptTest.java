@@ -78,4 +78,14 @@ class FaultScriptTest {
         assertThatThrownBy(() -> read("nothing")).hasMessageContaining("expected keys and values");
         assertThatThrownBy(() -> read("")).hasMessageContaining("expected keys and values");
     }
+
+    @Test
+    void shouldRepeatRulesByAnAliasUnlessAnchorsAreNested() throws IOException {
+        assertThat(read("steps: [{at: 0s, rules: &r [{action: drop}]}, {at: 1s, rules: *r}]")
+                        .steps())
+                .extracting(step -> step.plan().rules().size())
+                .containsExactly(1, 1);
+        assertThatThrownBy(() -> read("steps: &s [*s]")).hasMessageContaining("line 1: &s is used within");
+        assertThatThrownBy(() -> read("a: &a [x]\nb: &b [*a, *a]")).hasMessageContaining("&a is used within");
+    }
 }
