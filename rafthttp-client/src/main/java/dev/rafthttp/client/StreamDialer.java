@@ -141,7 +141,6 @@ final class StreamDialer implements DialledStream.Listener {
 
     /** Begins to dial, unless the coupler decides when. */
     void start() {
-        servedCertificates = certificatesNow();
         if (byItself) {
             dial();
             watch = environment.scheduler().repeat(this::dialIfOverdue, OVERDUE_NANOS, OVERDUE_NANOS);
@@ -186,6 +185,9 @@ final class StreamDialer implements DialledStream.Listener {
             return;
         }
         certificates = certificatesNow();
+        if (servedCertificates.isEmpty()) {
+            servedCertificates = certificates;
+        }
         DialledStream dialled = peer.dialect() == Dialect.PUSH
                 ? new PushStream(http, headers, environment, peer, type, this)
                 : new PullStream(http, headers, environment, peer, type, this, AT_ONCE);
