@@ -66,7 +66,6 @@ final class PeerConnections {
      * @param within after a random part of this time, so that the streams of many peers are not opened together
      */
     void renewStream(Duration within) {
-        dialers.values().forEach(StreamDialer::finishServedIfOutdated);
         if (dialers.values().stream().noneMatch(StreamDialer::isRenewing)) {
             for (StreamDialer dialer : dialers.values()) {
                 if (dialer.renewIfOutdated(within)) {

@@ -243,9 +243,6 @@ class FailureTest {
         Peer peer = peer();
         StreamSink broken = new StreamSink() {
             @Override
-            public void end() {}
-
-            @Override
             public void write(ByteBuffer piece, WriteCompletion completion) {
                 FailureTest.<RuntimeException>sneakyThrow(failure);
             }
@@ -275,9 +272,6 @@ class FailureTest {
         attach(
                 peer,
                 new StreamSink() {
-                    @Override
-                    public void end() {}
-
                     @Override
                     public void write(ByteBuffer piece, WriteCompletion completion) {
                         completions.add(completion);
@@ -436,9 +430,6 @@ class FailureTest {
         Peer peer = peer();
         peer.start();
         StreamSink broken = new StreamSink() {
-            @Override
-            public void end() {}
-
             @Override
             public void write(ByteBuffer piece, WriteCompletion completion) {}
 

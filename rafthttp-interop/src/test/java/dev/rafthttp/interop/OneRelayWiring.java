@@ -36,11 +36,6 @@ final class OneRelayWiring implements Wiring {
     }
 
     @Override
-    public PeerCertificates certificates() {
-        return certificates;
-    }
-
-    @Override
     public List<String> options(MemberUrls member) {
         return certificates.options(member.name(), LOOPBACK);
     }
@@ -56,7 +51,7 @@ final class OneRelayWiring implements Wiring {
                 "--initial-cluster=" + MemberUrls.named(members, MemberUrls::front),
                 "--initial-cluster-token=" + token,
                 "--targets=" + MemberUrls.named(members, MemberUrls::real)));
-        options.addAll(certificates.optionsOfRelay("relay", LOOPBACK));
+        options.addAll(certificates.options("relay", LOOPBACK));
         options.addAll(more);
         relays.add(new Relay(Host.MACHINE, FreeUrls.next(), options, folder.resolve("relay")));
     }

@@ -45,11 +45,6 @@ final class RelayEachWiring implements Wiring {
     }
 
     @Override
-    public PeerCertificates certificates() {
-        return certificates;
-    }
-
-    @Override
     public List<String> options(MemberUrls member) {
         return certificates.options(member.name(), LOOPBACK);
     }
@@ -120,7 +115,7 @@ final class RelayEachWiring implements Wiring {
                 "--uplinks=" + MemberUrls.named(others, this::uplink),
                 OneRelayWiring.CHECK_SAFETY));
         options.addAll(more);
-        options.addAll(certificates.optionsOfRelay(
+        options.addAll(certificates.options(
                 "relay-" + member.name(), LOOPBACK, member.host().address()));
         relays.put(
                 member.name(),
