@@ -22,6 +22,9 @@ interface DialledStream {
         /** The peer had accepted the stream, and then it ended. */
         void lost();
 
+        /** Whether the next stream follows the end of this one at once. */
+        boolean hasSuccessor();
+
         /** The peer never accepted the stream. */
         void refused(URI url, RaftTransportException cause);
     }

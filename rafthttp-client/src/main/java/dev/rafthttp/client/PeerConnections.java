@@ -66,6 +66,7 @@ final class PeerConnections {
      * @param within after a random part of this time, so that the streams of many peers are not opened together
      */
     void renewStream(Duration within) {
+        dialers.values().forEach(StreamDialer::finishServedIfOutdated);
         if (dialers.values().stream().noneMatch(StreamDialer::isRenewing)) {
             for (StreamDialer dialer : dialers.values()) {
                 if (dialer.renewIfOutdated(within)) {

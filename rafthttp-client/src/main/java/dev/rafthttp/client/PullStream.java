@@ -7,6 +7,7 @@ import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.IncompatibleVersionException;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.error.Reopening;
 import dev.rafthttp.inbound.InboundStream;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.jetty.ContentReader;
@@ -266,7 +267,10 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
     }
 
-    private static PeerUnreachableException endOf(Result result) {
+    private Throwable endOf(Result result) {
+        if (listener.hasSuccessor()) {
+            return new Reopening();
+        }
         Throwable failure = result.getFailure();
         return failure == null
                 ? new PeerUnreachableException("the peer ended the stream")

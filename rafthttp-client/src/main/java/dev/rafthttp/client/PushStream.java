@@ -173,6 +173,11 @@ final class PushStream implements DialledStream, StreamSink {
         body.write(false, piece, writeCallback);
     }
 
+    @Override
+    public void end() {
+        body.close();
+    }
+
     /**
      * Lets the peer take what is under way, and then ends the stream. Does nothing if the peer has not accepted it. Any
      * thread, any number of times.
@@ -180,7 +185,7 @@ final class PushStream implements DialledStream, StreamSink {
     void finish() {
         OutboundStream stream = attached;
         if (stream != null) {
-            stream.finish(body::close);
+            stream.finish();
         }
     }
 

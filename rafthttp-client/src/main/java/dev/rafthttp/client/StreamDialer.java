@@ -13,10 +13,12 @@ import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Backoff;
 import dev.rafthttp.runtime.Handover;
+import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +53,7 @@ import org.slf4j.LoggerFactory;
  *       Messages wait meanwhile.
  *   <li>In etcd's dialect only the peer can end its stream without a loss, and it does so when it accepts another one.
  *       So this member dials the other stream first, and reads the old one to its end before it reads the new one.
+ *       etcd never does that. So this member then also finishes the stream that it writes, and the peer dials it again.
  * </ul>
  *
  * If the peer does not answer or accept that, the present stream stays.
@@ -80,6 +83,7 @@ final class StreamDialer implements DialledStream.Listener {
     private final StreamType type;
     private final boolean byItself;
     private final Backoff backoff;
+    private final LogLimiter notRenewedLog;
     private final AtomicBoolean wanted = new AtomicBoolean();
     private final AtomicBoolean busy = new AtomicBoolean();
     private final AtomicReference<@Nullable DialledStream> stream = new AtomicReference<>();
@@ -88,8 +92,17 @@ final class StreamDialer implements DialledStream.Listener {
     private volatile Cancellable watch = Cancellable.NONE;
     private volatile boolean closed;
 
+    /** The last stream that was lost. The peer may count it as open for a moment longer. */
+    private volatile @Nullable DialledStream lastLost;
+
     /** With which the present stream began; empty without TLS. */
     private volatile Optional<Object> certificates = Optional.empty();
+
+    /** With which the last stream began that the peer has accepted. */
+    private volatile Optional<Object> acceptedCertificates = Optional.empty();
+
+    /** The stream that the peer has dialled on this lane began with these, or with newer ones. */
+    private volatile Optional<Object> servedCertificates = Optional.empty();
 
     private final AtomicBoolean renewing = new AtomicBoolean();
 
@@ -113,6 +126,7 @@ final class StreamDialer implements DialledStream.Listener {
         this.type = type;
         this.byItself = environment.coupler().dialsByItself(peer.id(), type);
         this.backoff = backoff(environment, peer.dialect());
+        this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
     }
 
     private static Backoff backoff(PeerEnvironment environment, Dialect dialect) {
@@ -171,6 +185,9 @@ final class StreamDialer implements DialledStream.Listener {
             return;
         }
         certificates = certificatesNow();
+        if (servedCertificates.isEmpty()) {
+            servedCertificates = certificates;
+        }
         DialledStream dialled = peer.dialect() == Dialect.PUSH
                 ? new PushStream(http, headers, environment, peer, type, this)
                 : new PullStream(http, headers, environment, peer, type, this, AT_ONCE);
@@ -189,17 +206,17 @@ final class StreamDialer implements DialledStream.Listener {
 
     @Override
     public void opened() {
-        if (renewing.getAndSet(false)) {
-            LOG.info(
-                    "opened the {} stream with peer {} again, with {}",
-                    type.label(),
-                    peer.id(),
-                    certificates.map(Object::toString).orElse("no certificates"));
+        renewing.set(false);
+        Optional<Object> before = acceptedCertificates;
+        acceptedCertificates = certificates;
+        if (before.isPresent() && !before.equals(certificates)) {
+            LOG.info("opened the {} stream with peer {} again, with {}", type.label(), peer.id(), text(certificates));
         }
     }
 
     @Override
     public void lost() {
+        lastLost = stream.get();
         loggedRefusals.clear();
         backoff.reset();
         patience = Math.max(1, patience / 2);
@@ -209,6 +226,11 @@ final class StreamDialer implements DialledStream.Listener {
         } else {
             next.run();
         }
+    }
+
+    @Override
+    public boolean hasSuccessor() {
+        return successor.get() != null;
     }
 
     @Override
@@ -277,14 +299,39 @@ final class StreamDialer implements DialledStream.Listener {
      * @return whether it will be opened again
      */
     boolean renewIfOutdated(Duration within) {
-        Optional<Object> now = certificatesNow();
-        boolean isOutdated = byItself && isOpen() && now.isPresent() && !now.equals(certificates);
-        if (!isOutdated || !renewing.compareAndSet(false, true)) {
+        if (!isOutdated() || !renewing.compareAndSet(false, true)) {
             return false;
         }
         long pause = environment.random().nextLong(within.toNanos() + 1);
         renewalStep(() -> environment.scheduler().schedule(this::beginRenewal, pause));
         return true;
+    }
+
+    /**
+     * Finishes the stream of etcd's dialect that the peer has dialled, if that of this member has newer certificates.
+     * Then it is known that both accept them.
+     */
+    void finishServedIfOutdated() {
+        Optional<Object> accepted = acceptedCertificates;
+        boolean isServed = peer.dialect() == Dialect.ETCD && peer.isAttached(type);
+        if (!isServed || accepted.isEmpty() || accepted.equals(servedCertificates)) {
+            return;
+        }
+        servedCertificates = accepted;
+        // Other readers would replace the stream themselves. A relay does not wait for that, since it closes both
+        // halves.
+        if (peer.isReadByEtcd(type) || !byItself) {
+            LOG.info(
+                    "ending the {} stream to peer {}, so that it dials again with {}",
+                    type.label(),
+                    peer.id(),
+                    text(accepted));
+            peer.finishStream(type);
+        }
+    }
+
+    private static String text(Optional<Object> certificates) {
+        return certificates.map(Object::toString).orElse("no certificates");
     }
 
     private void beginRenewal() {
@@ -301,19 +348,24 @@ final class StreamDialer implements DialledStream.Listener {
         }
     }
 
+    private boolean isOutdated() {
+        Optional<Object> now = certificatesNow();
+        return isOpen() && now.isPresent() && !now.equals(certificates);
+    }
+
     private boolean isOpen() {
         return !closed && peer.hasStream(type, peer.dialect() == Dialect.PUSH ? Direction.OUTBOUND : Direction.INBOUND);
     }
 
     private void renew() {
         DialledStream present = stream.get();
-        if (!isOpen()) {
-            // It has broken, and is dialled with the new certificates anyway.
+        if (!isOutdated()) {
+            // It has ended, and is dialled with the new certificates anyway.
             renewing.set(false);
         } else if (present instanceof PushStream push) {
             finishIfAccepted(push);
         } else {
-            new PullSuccessor().dial();
+            new PullSuccessor().dial(present);
         }
     }
 
@@ -338,13 +390,13 @@ final class StreamDialer implements DialledStream.Listener {
 
     private void notRenewed(RaftTransportException cause) {
         renewing.set(false);
-        peer.streamLine(type)
-                .ifPresent(end -> LOG.warn(
-                        "the {} stream with peer {} keeps its old certificates: {}{}",
-                        type.label(),
-                        peer.id(),
-                        cause.getMessage(),
-                        end));
+        if (notRenewedLog.acquire() >= 0) {
+            LOG.warn(
+                    "the {} stream with peer {} keeps its old certificates: {}",
+                    type.label(),
+                    peer.id(),
+                    cause.getMessage());
+        }
     }
 
     /** The stream of etcd's dialect that follows the present one. It is dialled before the end of that. */
@@ -354,8 +406,15 @@ final class StreamDialer implements DialledStream.Listener {
         private final Optional<Object> dialledWith = certificatesNow();
         private final PullStream next = new PullStream(http, headers, environment, peer, type, this, turn);
 
-        void dial() {
-            if (successor.compareAndSet(null, takeOver)) {
+        void dial(@Nullable DialledStream present) {
+            if (!successor.compareAndSet(null, takeOver)) {
+                renewing.set(false);
+                return;
+            }
+            if (Objects.equals(present, lastLost) && successor.compareAndSet(takeOver, null)) {
+                // The present stream has just ended without a successor, and is dialled in the usual way.
+                renewing.set(false);
+            } else {
                 open(next);
             }
         }
@@ -377,6 +436,11 @@ final class StreamDialer implements DialledStream.Listener {
         @Override
         public void lost() {
             StreamDialer.this.lost();
+        }
+
+        @Override
+        public boolean hasSuccessor() {
+            return StreamDialer.this.hasSuccessor();
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.rafthttp.coupling;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.error.Reopening;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import java.util.Optional;
@@ -62,7 +63,12 @@ public interface StreamCoupler {
     /** A stream is open. */
     default void opened(MemberId peer, StreamType type, Direction direction) {}
 
-    /** A stream has closed. It may have closed before {@link #opened} was called. */
+    /**
+     * A stream has closed. It may have closed before {@link #opened} was called.
+     *
+     * @param cause a {@link Reopening} if the next stream is expected at once. The transport has then already dialled
+     *     that of etcd's dialect, whatever {@link #dialsByItself} says
+     */
     default void closed(MemberId peer, StreamType type, Direction direction, Throwable cause) {}
 
     /** A dial of a stream failed. */

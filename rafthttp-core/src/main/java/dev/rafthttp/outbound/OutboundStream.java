@@ -4,6 +4,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.codec.FrameEncoder;
 import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.error.Reopening;
 import dev.rafthttp.ledger.PeerLedger;
 import dev.rafthttp.runtime.Clock;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
 
     /** Set when the stream shall take no more messages. */
-    private final AtomicReference<@Nullable Runnable> endOfBody = new AtomicReference<>();
+    private volatile boolean finishing;
 
     /** Written by the owner of the token. */
     private volatile boolean bodyEnded;
@@ -215,23 +216,13 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     // Ending properly.
 
-    /** Why a stream has closed that this member has finished, and whose messages the other end has read. */
-    private static final class Finished extends RuntimeException {
-        Finished() {
-            super("this member opens the stream again", null, false, false);
-        }
-    }
-
     /**
-     * Lets the stream take no more messages. When all that it has taken is written, {@code endOfBody} is called once.
-     * The other end then reads the rest, acknowledges it, and ends its answer. Any thread.
-     *
-     * @param end ends the body. Must not block
+     * Lets the stream take no more messages. When all that it has taken is written, its body ends. The other end then
+     * reads the rest. In the push dialect it acknowledges that, and ends its answer. Any thread.
      */
-    public void finish(Runnable end) {
-        if (endOfBody.compareAndSet(null, end)) {
-            drain.signal();
-        }
+    public void finish() {
+        finishing = true;
+        drain.signal();
     }
 
     /**
@@ -243,7 +234,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
         if (!bodyEnded) {
             return false;
         }
-        if (closeCause.compareAndSet(null, new Finished())) {
+        if (closeCause.compareAndSet(null, new Reopening())) {
             drain.signal();
         }
         return true;
@@ -251,7 +242,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     /** Whether the stream takes no more messages. */
     boolean isFinishing() {
-        return endOfBody.get() != null;
+        return finishing;
     }
 
     /** Whether {@link #endBody} is to be called when all is written. */
@@ -261,16 +252,31 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     /** All that the stream has taken is written. Called by the owner of the token. */
     void endBody() {
-        Runnable end = endOfBody.get();
-        if (end != null && !bodyEnded) {
-            bodyEnded = true;
-            end.run();
+        if (bodyEnded) {
+            return;
+        }
+        bodyEnded = true;
+        if (acknowledged) {
+            sink.end();
+        } else {
+            // There is no answer to wait for. The reader sees the end at left().
+            closeCause.compareAndSet(null, new Reopening());
+        }
+    }
+
+    /**
+     * The lane and its coupler know that the stream is finished. Only now may a reader of etcd's dialect learn it,
+     * because it asks for the next stream at once. Called once, by the owner of the token.
+     */
+    void left() {
+        if (!acknowledged) {
+            sink.end();
         }
     }
 
     /** Whether the stream was closed because it was finished. */
     boolean isFinished() {
-        return closeCause.get() instanceof Finished;
+        return closeCause.get() instanceof Reopening;
     }
 
     // Closing.

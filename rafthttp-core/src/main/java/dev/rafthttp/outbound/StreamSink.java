@@ -14,6 +14,12 @@ public interface StreamSink {
     void write(ByteBuffer piece, WriteCompletion completion);
 
     /**
+     * Ends the body properly, so that the other end reads all that was written. Called at most once, while no write is
+     * under way. Does not block.
+     */
+    void end();
+
+    /**
      * Closes the stream and its connection. A write under way then fails. Any thread, any number of times. Does not
      * block.
      */

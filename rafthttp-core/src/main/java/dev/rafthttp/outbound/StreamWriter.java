@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *       although the other end still reads.
  *   <li>{@link Phase#DETACHED}: the lane takes no messages, and drops those that waited as
  *       {@link DropReason#STREAM_LOST}. If the peer dials the lane's streams, the lane is detached whenever no stream
- *       is attached, because nobody knows when the peer will dial.
+ *       is attached, because nobody knows when the peer will dial. Only after a finished stream does it wait, for
+ *       the time of one dial.
  * </ul>
  *
  * <h2>What the lane does with failures</h2>
@@ -65,6 +66,7 @@ public final class StreamWriter extends LaneDrain {
     // Written by the owner of the token. Any thread may read them.
     private volatile @Nullable Attachment current;
     private volatile Phase phase;
+    private volatile long endedNanos;
 
     /** What the lane does with messages. */
     enum Phase {
@@ -163,6 +165,14 @@ public final class StreamWriter extends LaneDrain {
         signal();
     }
 
+    /** {@linkplain OutboundStream#finish Finishes} the stream that is attached, if there is one. */
+    public void finish() {
+        Attachment attached = current;
+        if (attached != null) {
+            attached.stream.finish();
+        }
+    }
+
     /** Closes the stream that is attached or about to be attached, if there is one. */
     public void detach(Throwable cause) {
         Attachment waiting = next.get();
@@ -196,6 +206,9 @@ public final class StreamWriter extends LaneDrain {
     public void tick(boolean mayCut) {
         Attachment attached = current;
         if (attached == null) {
+            if (mayCut && isPeersDialOverdue()) {
+                dialFailed();
+            }
             return;
         }
         OutboundStream stream = attached.stream;
@@ -208,6 +221,12 @@ public final class StreamWriter extends LaneDrain {
             heartbeatDue = true;
             signal();
         }
+    }
+
+    private boolean isPeersDialOverdue() {
+        return unattached == Phase.DETACHED
+                && phase == Phase.CONNECTING
+                && clock.nanoTime() - endedNanos >= config.dialTimeout().toNanos();
     }
 
     /** The lane at this moment. */
@@ -417,17 +436,26 @@ public final class StreamWriter extends LaneDrain {
     }
 
     private void lose(Attachment lost, Throwable cause) {
+        endedNanos = clock.nanoTime();
         current = null;
         // A stream that waits is attached next. Until then no message takes another lane.
-        phase = next.get() == null ? unattached : Phase.CONNECTING;
+        phase = next.get() == null && !lost.stream.isFinished() ? unattached : Phase.CONNECTING;
         try {
             lost.end();
         } finally {
             if (lost.stream.isFinished()) {
-                ledger.finished(type, cause);
+                finished(lost.stream, cause);
             } else {
                 ledger.detached(type, cause);
             }
+        }
+    }
+
+    private void finished(OutboundStream stream, Throwable cause) {
+        try {
+            ledger.finished(type, cause);
+        } finally {
+            stream.left();
         }
     }
 

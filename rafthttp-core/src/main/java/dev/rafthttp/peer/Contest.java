@@ -116,6 +116,12 @@ final class Contest {
         return new Decision(Optional.empty(), losers);
     }
 
+    /** Whether a process that names no instance, such as etcd, has asked for the stream that is open. */
+    synchronized boolean isHeldWithoutInstance(StreamType type, Direction direction) {
+        StreamOrigin holder = holderOf(new Slot(type, direction));
+        return holder != null && holder.instance().isEmpty();
+    }
+
     /**
      * The process that has a stream; null if that is not open. A stream is opened some time after the decision, and in the
      * meantime the same process asks for the next one.

@@ -347,6 +347,16 @@ public final class Peer {
         return receiver;
     }
 
+    /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */
+    public boolean isReadByEtcd(StreamType type) {
+        return contest.isHeldWithoutInstance(type, Direction.OUTBOUND);
+    }
+
+    /** {@linkplain OutboundStream#finish Finishes} the stream that this member writes on a lane, if there is one. */
+    public void finishStream(StreamType type) {
+        writer(type).finish();
+    }
+
     /** Closes a lane's stream in one direction, if there is one. */
     public void closeStream(StreamType type, Direction direction, Throwable cause) {
         if (direction == Direction.OUTBOUND) {

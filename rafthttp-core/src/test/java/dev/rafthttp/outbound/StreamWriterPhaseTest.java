@@ -15,7 +15,6 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** What the lane does with messages and streams, as streams come and go. */
@@ -332,15 +331,14 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldEndTheBodyWhenAllIsWrittenAndKeepTheRestWhenAStreamIsFinished() {
-        AtomicInteger bodiesEnded = new AtomicInteger();
         OutboundStream stream = bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
 
-        stream.finish(bodiesEnded::incrementAndGet);
-        assertThat(bodiesEnded).as("while a message is being written").hasValue(0);
+        stream.finish();
+        assertThat(sink.ends()).as("while a message is being written").isEqualTo(0);
         sink.succeed();
-        assertThat(bodiesEnded).hasValue(1);
+        assertThat(sink.ends()).isEqualTo(1);
         bench.rest();
         bench.offer(heartbeat(3));
         stream.acknowledged(1);
@@ -349,7 +347,7 @@ class StreamWriterPhaseTest {
 
         assertWritten(sink, heartbeat(1));
         assertWritten(newer, heartbeat(2), heartbeat(3));
-        assertThat(bodiesEnded).hasValue(1);
+        assertThat(sink.ends()).isEqualTo(1);
         assertThat(bench.events).containsExactly("attached", "finished", "attached");
         assertThat(bench.drops).isEmpty();
         assertThat(bench.account().inDoubt()).isZero();
@@ -360,7 +358,7 @@ class StreamWriterPhaseTest {
     void shouldCloseAFinishedStreamWhenItsOtherEndIsSilent() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
-        stream.finish(() -> {});
+        stream.finish();
 
         bench.surroundings.scheduler.advance(Duration.ofSeconds(10));
         bench.writer.tick(true);
@@ -376,5 +374,39 @@ class StreamWriterPhaseTest {
 
         assertThat(stream.answerEnded()).isFalse();
         assertThat(bench.writer.isAttached()).isTrue();
+    }
+
+    @Test
+    void shouldKeepMessagesForThePeersNextDialWhenItsStreamIsFinished() {
+        WriterBench pulled = new WriterBench(builder -> builder, false);
+        pulled.attach(sink.completeWhenTold(), false);
+        pulled.offer(heartbeat(1));
+        pulled.offer(heartbeat(2));
+
+        pulled.writer.finish();
+        assertThat(sink.ends()).as("while a message is being written").isZero();
+        sink.succeed();
+        pulled.writer.tick(true);
+        pulled.attach(newer, false);
+
+        assertThat(sink.ends()).isEqualTo(1);
+        assertWritten(sink, heartbeat(1));
+        assertWritten(newer, heartbeat(2));
+        assertThat(pulled.events).containsExactly("attached", "finished", "attached");
+        assertThat(pulled.account().inDoubt()).isZero();
+    }
+
+    @Test
+    void shouldDetachWhenThePeerDoesNotDialAFinishedStreamAgain() {
+        WriterBench pulled = new WriterBench(builder -> builder.dialTimeout(Duration.ofSeconds(3)), false);
+        pulled.attach(sink, false);
+        pulled.writer.finish();
+        pulled.offer(heartbeat(1));
+
+        pulled.surroundings.scheduler.advance(Duration.ofSeconds(3));
+        pulled.writer.tick(true);
+
+        assertThat(pulled.writer.isUsable()).isFalse();
+        assertThat(pulled.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
     }
 }

@@ -320,6 +320,9 @@ class StreamWriterStressTest {
         }
 
         @Override
+        public void end() {}
+
+        @Override
         public void write(ByteBuffer bytes, WriteCompletion completion) {
             Throwable failure;
             synchronized (this) {

@@ -243,6 +243,9 @@ class FailureTest {
         Peer peer = peer();
         StreamSink broken = new StreamSink() {
             @Override
+            public void end() {}
+
+            @Override
             public void write(ByteBuffer piece, WriteCompletion completion) {
                 FailureTest.<RuntimeException>sneakyThrow(failure);
             }
@@ -272,6 +275,9 @@ class FailureTest {
         attach(
                 peer,
                 new StreamSink() {
+                    @Override
+                    public void end() {}
+
                     @Override
                     public void write(ByteBuffer piece, WriteCompletion completion) {
                         completions.add(completion);
@@ -430,6 +436,9 @@ class FailureTest {
         Peer peer = peer();
         peer.start();
         StreamSink broken = new StreamSink() {
+            @Override
+            public void end() {}
+
             @Override
             public void write(ByteBuffer piece, WriteCompletion completion) {}
 

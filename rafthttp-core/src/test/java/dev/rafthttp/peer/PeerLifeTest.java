@@ -102,6 +102,9 @@ class PeerLifeTest {
         bench.peer.start();
         StreamSink broken = new StreamSink() {
             @Override
+            public void end() {}
+
+            @Override
             public void write(ByteBuffer piece, WriteCompletion completion) {
                 completion.succeeded();
             }

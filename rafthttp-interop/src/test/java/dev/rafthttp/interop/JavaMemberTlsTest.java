@@ -11,6 +11,9 @@ import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -27,7 +30,7 @@ class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
 
     @Override
     Optional<PeerTls> tls(String name) {
-        return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1"));
+        return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1").renewingWithin(Duration.ofSeconds(4)));
     }
 
     @Override
@@ -56,5 +59,27 @@ class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
             assertThat(peer.probe().filter(ProbeStatus::healthy)).isPresent();
         }));
         assertThat(java.removals()).isEmpty();
+    }
+
+    @Test
+    void shouldRenewTheStreamsOfBothDirectionsWhenItGetsANewCertificate() {
+        awaitFourStreamsOfEachMember(Instant.EPOCH);
+        Instant renewed = Instant.now();
+
+        ca.mutual(folder, "tls-c", "127.0.0.1");
+
+        awaitFourStreamsOfEachMember(renewed);
+        put(a, "renewed", 100, 64);
+        assertDecodedWhatWasPut();
+    }
+
+    private void awaitFourStreamsOfEachMember(Instant since) {
+        for (EtcdMember member : List.of(a, b)) {
+            await().atMost(Duration.ofMinutes(2))
+                    .untilAsserted(() -> assertThat(LogScan.lines(member.name(), member.log(), since))
+                            .filteredOn(line -> line.message().startsWith("established TCP streaming connection"))
+                            .filteredOn(line -> line.text().contains(java.id().toString()))
+                            .hasSizeGreaterThanOrEqualTo(4));
+        }
     }
 }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,10 @@ import org.junit.jupiter.api.Test;
 abstract class LargeInterop extends InteropTest {
     /** More than the 5,000 entries that a leader keeps for a follower that is behind. */
     private static final int MORE_THAN_A_LEADER_KEEPS = 6_000;
+
+    private static final Pattern ENDED_FOR_RENEWAL = Pattern.compile("so that it dials again");
+    private static final Pattern LATE_DIAL =
+            Pattern.compile("did not (answer|accept) within|not opened again|(?i:timeout)");
 
     LargeInterop(Wiring.Form form) {
         super(form);
@@ -53,6 +58,38 @@ abstract class LargeInterop extends InteropTest {
                 .as("the follower applies it")
                 .anyMatch(line ->
                         line.member().equals(follower.name()) && line.message().equals("applied snapshot"));
+    }
+
+    /** The scenario in which relays get new certificates under load. No member may take another one for inactive. */
+    final void renewTheCertificatesOfRelays() {
+        // etcd says so also when a stream has ended properly, or is replaced.
+        audit.expects("(lost|closed|established) TCP streaming connection");
+        int members = cluster.members().size();
+        int streams = 2 * members * (members - 1);
+        long lateDials = loggedByRelays(LATE_DIAL);
+
+        try (Load load = Load.start(cluster, cluster.members(), ledger, "renewed")) {
+            awaitPuts(load, 100);
+            cluster.wiring().certificates().renewThoseOfRelays();
+            await().atMost(PATIENCE).until(() -> loggedByRelays(ENDED_FOR_RENEWAL) >= streams);
+            await("the writer and the reader of each stream to have a new one")
+                    .atMost(PATIENCE)
+                    .until(() -> audit.lines().stream()
+                                    .filter(line -> line.message().startsWith("established TCP streaming connection"))
+                                    .count()
+                            >= 2L * streams);
+            awaitPuts(load, 100);
+        }
+        if (loggedByRelays(LATE_DIAL) > lateDials) {
+            // The machine was so busy that a relay gave up a stream which etcd may have accepted.
+            cluster.members().forEach(audit::breaks);
+        }
+    }
+
+    private long loggedByRelays(Pattern line) {
+        return cluster.wiring().relays().stream()
+                .mapToLong(relay -> relay.logged(line))
+                .sum();
     }
 
     @AfterEach

@@ -36,6 +36,11 @@ final class OneRelayWiring implements Wiring {
     }
 
     @Override
+    public PeerCertificates certificates() {
+        return certificates;
+    }
+
+    @Override
     public List<String> options(MemberUrls member) {
         return certificates.options(member.name(), LOOPBACK);
     }
@@ -51,7 +56,7 @@ final class OneRelayWiring implements Wiring {
                 "--initial-cluster=" + MemberUrls.named(members, MemberUrls::front),
                 "--initial-cluster-token=" + token,
                 "--targets=" + MemberUrls.named(members, MemberUrls::real)));
-        options.addAll(certificates.options("relay", LOOPBACK));
+        options.addAll(certificates.optionsOfRelay("relay", LOOPBACK));
         options.addAll(more);
         relays.add(new Relay(Host.MACHINE, FreeUrls.next(), options, folder.resolve("relay")));
     }

@@ -4,7 +4,10 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -17,6 +20,7 @@ final class PeerCertificates {
 
     private final Optional<TestCa> ca;
     private final Path folder;
+    private final Map<String, String[]> hostsOfRelays = new HashMap<>();
 
     private PeerCertificates(Optional<TestCa> ca, Path folder) {
         this.ca = ca;
@@ -48,5 +52,20 @@ final class PeerCertificates {
                             "--peer-client-cert-auth");
                 })
                 .orElse(List.of());
+    }
+
+    /** As {@link #options}, for a relay, which opens its streams again soon after {@link #renewThoseOfRelays}. */
+    List<String> optionsOfRelay(String process, String... hosts) {
+        List<String> all = new ArrayList<>(options(process, hosts));
+        if (ca.isPresent()) {
+            hostsOfRelays.put(process, hosts);
+            all.add("--peer-tls-renewal=8s");
+        }
+        return all;
+    }
+
+    /** Gives each relay a new key and certificate. */
+    void renewThoseOfRelays() {
+        hostsOfRelays.forEach((process, hosts) -> ca.orElseThrow().mutual(folder, process, hosts));
     }
 }

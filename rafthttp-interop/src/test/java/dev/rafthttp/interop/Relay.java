@@ -114,8 +114,13 @@ final class Relay implements AutoCloseable {
 
     /** How many streams it has cut because nothing came for a while, as its log says. */
     long silentStreams() {
+        return logged(SILENCE);
+    }
+
+    /** How many lines of its log have this pattern. */
+    long logged(Pattern pattern) {
         try (Stream<String> lines = Files.lines(folder.resolve("log"))) {
-            return lines.filter(line -> SILENCE.matcher(line).find()).count();
+            return lines.filter(pattern.asPredicate()).count();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -3,6 +3,8 @@ package dev.rafthttp.interop;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
 
 /**
  * A relay beside each member, with TLS from etcd to relay, from relay to relay, and from relay to etcd. Only the scenarios in which
@@ -17,5 +19,11 @@ class RelayEachTlsEtcdTest extends CoreInterop {
     static void needsNamespaces() {
         String unavailable = Namespaces.unavailable();
         assumeTrue(unavailable.isEmpty(), "SKIPPED: " + unavailable);
+    }
+
+    @Test
+    @Order(30)
+    void shouldStayActiveWhenRelaysGetNewCertificates() {
+        renewTheCertificatesOfRelays();
     }
 }

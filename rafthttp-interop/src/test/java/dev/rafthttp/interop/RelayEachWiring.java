@@ -45,6 +45,11 @@ final class RelayEachWiring implements Wiring {
     }
 
     @Override
+    public PeerCertificates certificates() {
+        return certificates;
+    }
+
+    @Override
     public List<String> options(MemberUrls member) {
         return certificates.options(member.name(), LOOPBACK);
     }
@@ -115,7 +120,7 @@ final class RelayEachWiring implements Wiring {
                 "--uplinks=" + MemberUrls.named(others, this::uplink),
                 OneRelayWiring.CHECK_SAFETY));
         options.addAll(more);
-        options.addAll(certificates.options(
+        options.addAll(certificates.optionsOfRelay(
                 "relay-" + member.name(), LOOPBACK, member.host().address()));
         relays.put(
                 member.name(),

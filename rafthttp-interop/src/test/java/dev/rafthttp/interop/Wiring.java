@@ -70,6 +70,11 @@ interface Wiring extends AutoCloseable {
         return List.of();
     }
 
+    /** Those of members and relays. */
+    default PeerCertificates certificates() {
+        return PeerCertificates.NONE;
+    }
+
     /** Another front for a member. */
     MemberUrls move(MemberUrls member);
 

@@ -10,6 +10,7 @@ import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ public final class PeerTlsOptions {
     static final String MIN_VERSION = "--peer-tls-min-version";
     static final String MAX_VERSION = "--peer-tls-max-version";
     static final String CIPHER_SUITES = "--peer-cipher-suites";
+    static final String RENEWAL = "--peer-tls-renewal";
 
     /** Instead of names: every certificate speaks for every member. */
     private static final String ANY = "any";
@@ -108,6 +110,14 @@ public final class PeerTlsOptions {
                     + " are safe)")
     public @Nullable String cipherSuites;
 
+    @Option(
+            names = RENEWAL,
+            paramLabel = "TIME",
+            description =
+                    "when certificates, CAs or CRLs have changed, streams to peers are opened again within this time"
+                            + " (default 1m)")
+    public @Nullable String renewal;
+
     /**
      * Reads the files, and checks that these options agree with each other and with the URLs. Adds what is wrong to the
      * mistakes.
@@ -122,6 +132,7 @@ public final class PeerTlsOptions {
         boolean mayAskPeers = asksPeers || auth.isEmpty() && clientCertAuth != null;
         AllowedPeers allowed = allowed(mayAskPeers, mistakes);
         MemberBinding binding = binding(mayAskPeers, names, mistakes);
+        Duration within = renewal(mistakes);
         Optional<String> reason = reason(asksPeers);
         urls.forEach((option, named) -> checkSchemes(option, named, reason.isPresent(), mistakes));
         if (reason.isEmpty()) {
@@ -147,9 +158,18 @@ public final class PeerTlsOptions {
                 revoked,
                 binding,
                 protocol,
-                PeerTls.USUAL_RENEWAL);
+                within);
         tls.mistakes().forEach(mistake -> add(mistake, mistakes));
         return Optional.of(tls);
+    }
+
+    /** @return the default if there is a mistake */
+    private Duration renewal(Mistakes mistakes) {
+        if (renewal != null && certFile == null) {
+            mistakes.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
+            return PeerTls.USUAL_RENEWAL;
+        }
+        return Values.duration(RENEWAL, renewal, mistakes).orElse(PeerTls.USUAL_RENEWAL);
     }
 
     /** The peers that the options allow. A list that has a mistake counts as not given. */

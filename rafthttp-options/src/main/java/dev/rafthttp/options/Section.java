@@ -43,7 +43,7 @@ enum Section {
             PeerTlsOptions.MIN_VERSION,
             PeerTlsOptions.MAX_VERSION,
             PeerTlsOptions.CIPHER_SUITES,
-            "--peer-tls-renewal"),
+            PeerTlsOptions.RENEWAL),
     NODE(
             "Node side",
             "--listen-node",

@@ -4,6 +4,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.error.CorruptFrameException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.error.Reopening;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.jetty.ContentReader;
 import dev.rafthttp.peer.Peer;
@@ -115,7 +116,8 @@ final class InboundPushStream implements ContentReader.Sink {
         StreamType type = receiver.type();
         peer.streamLine(type).ifPresent(end -> LOG.info("peer {} ended its {} stream{}", peer.id(), type.label(), end));
         connection.release();
-        over(new PeerUnreachableException("the peer ended the stream"));
+        // A member ends its body only to open the stream again. Otherwise it closes the connection.
+        over(new Reopening());
     }
 
     @Override

@@ -1,12 +1,14 @@
 package dev.rafthttp.server;
 
 import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.error.Reopening;
 import dev.rafthttp.outbound.StreamSink;
 import jakarta.servlet.AsyncContext;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
@@ -44,13 +46,33 @@ final class OutboundPullStream implements StreamSink, Callback {
 
     @Override
     public void write(ByteBuffer piece, WriteCompletion completion) {
+        write(false, piece, completion);
+    }
+
+    /** Also closes the connection after the last chunk, so that the next stream has one with the present certificates. */
+    @Override
+    public void end() {
+        write(true, BufferUtil.EMPTY_BUFFER, new WriteCompletion() {
+            @Override
+            public void succeeded() {
+                close(new Reopening());
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                close(cause);
+            }
+        });
+    }
+
+    private void write(boolean isLast, ByteBuffer piece, WriteCompletion completion) {
         if (!state.compareAndSet(State.IDLE, State.WRITING)) {
             completion.failed(new PeerUnreachableException("the stream has been closed"));
             return;
         }
         write.set(completion);
         try {
-            answer.write(false, piece, this);
+            answer.write(isLast, piece, this);
         } catch (RuntimeException | Error e) {
             // Jetty itself has ended the request, because of its connection; or there is no memory for the write.
             failed(e);

@@ -8,6 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.member.Dialect;

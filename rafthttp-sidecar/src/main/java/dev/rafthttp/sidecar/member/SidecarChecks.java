@@ -66,10 +66,10 @@ public final class SidecarChecks {
                 mistakes);
         Optional<TrustedCa> callbackCa = callbackCa(callback);
         checkPlaces(listenPeers, listenNode, callback);
-        Optional<PeerTls> tls = renewing(flags.tls.check(
+        Optional<PeerTls> tls = flags.tls.check(
                 Map.of(optionOfListenPeers(), listenPeers),
                 id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
-                mistakes));
+                mistakes);
         Optional<Path> snapshots = Values.path(SidecarFlags.SNAPSHOT_DIR, flags.snapshotDir, "a folder", mistakes);
         Optional<Path> state = flags.state.check(mistakes);
         Duration grace = flags.shutdown.check(mistakes);
@@ -100,16 +100,6 @@ public final class SidecarChecks {
                 grace,
                 limits,
                 experiment);
-    }
-
-    private Optional<PeerTls> renewing(Optional<PeerTls> tls) {
-        String time = flags.tlsRenewal;
-        if (time != null && flags.tls.certFile == null) {
-            mistakes.add(SidecarFlags.TLS_RENEWAL, time, "nothing, or else --peer-cert-file");
-            return tls;
-        }
-        Optional<Duration> within = Values.duration(SidecarFlags.TLS_RENEWAL, time, mistakes);
-        return tls.map(files -> within.map(files::renewingWithin).orElse(files));
     }
 
     private static List<NodePeer> peers(Identity who, Dialect dialect) {

@@ -19,7 +19,6 @@ public final class SidecarFlags {
     static final String PEER = "--peer";
     static final String PEER_DIALECT = "--peer-dialect";
     static final String SERVER_VERSION = "--server-version";
-    static final String TLS_RENEWAL = "--peer-tls-renewal";
     static final String LISTEN_PEER_URLS = "--listen-peer-urls";
     static final String CALLBACK_URL = "--callback-url";
     static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
@@ -75,14 +74,6 @@ public final class SidecarFlags {
             defaultValue = "3.6.0",
             description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
     String serverVersion = "";
-
-    @Option(
-            names = TLS_RENEWAL,
-            paramLabel = "TIME",
-            description =
-                    "when certificates, CAs or CRLs have changed, streams to peers are opened again within this time"
-                            + " (default 1m)")
-    @Nullable String tlsRenewal;
 
     @Option(
             names = LISTEN_PEER_URLS,

@@ -441,14 +441,14 @@ class SidecarChecksTest {
     void shouldTakeTheTimeInWhichStreamsAreRenewedOnlyWithTls() {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
-        flags.tlsRenewal = "10s";
+        flags.tls.renewal = "10s";
         assertMistakes("--peer-tls-renewal \"10s\": expected nothing, or else --peer-cert-file");
 
         PeerTls files = givenFiles("a");
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         assertThat(conclude().tls()).contains(files.renewingWithin(Duration.ofSeconds(10)));
 
-        flags.tlsRenewal = "soon";
+        flags.tls.renewal = "soon";
         assertMistakes("--peer-tls-renewal \"soon\": expected a number with a unit, ms, s or m, from 1ms to 3600s");
     }
 }

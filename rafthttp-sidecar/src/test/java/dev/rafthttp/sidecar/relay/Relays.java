@@ -49,8 +49,12 @@ public final class Relays {
     }
 
     static RelayOptions options(Limits limits, Experiment experiment, RelayMember... members) {
+        return options(alone(), limits, experiment, members);
+    }
+
+    static RelayOptions options(Topology topology, Limits limits, Experiment experiment, RelayMember... members) {
         return new RelayOptions(
-                alone(),
+                topology,
                 List.of(members),
                 freeUrl(),
                 Optional.empty(),

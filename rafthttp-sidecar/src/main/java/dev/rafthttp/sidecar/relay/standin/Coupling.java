@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.relay.standin;
 import dev.rafthttp.coupling.StreamCoupler.StreamRequest;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.error.Reopening;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -26,6 +27,11 @@ import org.slf4j.LoggerFactory;
  *   beside the writer dialled, again and again       dialled when the sink is open
  * </pre>
  *
+ * <h2>New certificates</h2>
+ *
+ * A half that closes with a {@link Reopening} still counts as open for {@link #REOPENING}. So each half gets new
+ * certificates by itself, and no message is lost in the other one; docs/adr/0035.
+ *
  * <h2>Which thread acts</h2>
  *
  * Events come on any thread, also while another event is handled. They are queued. A thread that finds no other thread handling events
@@ -40,6 +46,9 @@ final class Coupling {
     /** The same if only the source is missing, perhaps for as long as a member is away. */
     private static final Duration REDIAL_WITHOUT_SOURCE = Duration.ofSeconds(1);
 
+    /** How long a half may take to open again. WIRE: a member needs as long to notice a silent stream. */
+    private static final Duration REOPENING = Duration.ofSeconds(5);
+
     private final Link link;
     private final End source;
     private final End sink;
@@ -52,6 +61,8 @@ final class Coupling {
     private State state = State.IDLE;
     private @Nullable StreamRequest asked;
     private boolean sinkOpen;
+    private boolean sinkAwaited;
+    private long reopenings;
     private Duration redial = REDIAL;
     private boolean closed;
     private boolean attached;
@@ -64,6 +75,8 @@ final class Coupling {
         /** Dialled, or accepted but without a byte yet. */
         OPENING,
         OPEN,
+        /** Closed, but it is being opened again. */
+        AWAITED,
         /** Told to close, but not closed yet. */
         CLOSING
     }
@@ -127,7 +140,7 @@ final class Coupling {
      */
     void dialSinkAgain(RaftTransportException cause) {
         act(() -> {
-            if (sink.isDialled() && state != State.OPEN) {
+            if (sink.isDialled() && !hasSource()) {
                 ends(cause);
                 closeSink(cause);
             }
@@ -142,18 +155,26 @@ final class Coupling {
                 request.refuse(new PeerUnreachableException("this relay does not wait for requests for " + link));
                 return;
             }
-            asked = request;
-            if (state == State.OPEN) {
-                closeBoth(new PeerUnreachableException("the reader of " + link + " has asked for a newer stream"));
-            } else {
-                dialIfWanted();
+            if (sinkAwaited) {
+                request.accept();
+                return;
             }
+            asked = request;
+            if (hasSource()) {
+                closeBoth(new PeerUnreachableException("the reader of " + link + " has asked for a newer stream"));
+            }
+            dialIfWanted();
         });
     }
 
     /** The other relay, beside the writer, offers the messages. */
     void sourceAsked(StreamRequest request) {
         act(() -> {
+            if (state == State.AWAITED && !source.isDialled()) {
+                state = State.OPEN;
+                request.accept();
+                return;
+            }
             if (state == State.IDLE && asked != null && !source.isDialled()) {
                 state = State.OPENING;
                 request.accept();
@@ -171,23 +192,35 @@ final class Coupling {
     void sinkOpened() {
         act(() -> {
             sinkOpen = true;
+            sinkAwaited = false;
             dialIfWanted();
         });
     }
 
     /** The sink, which the relay dialled, has not been accepted. */
     void sinkRefused() {
-        act(this::redialSink);
+        act(() -> {
+            if (sinkAwaited) {
+                sinkIsOver(notReopened());
+            }
+            redialSink();
+        });
     }
 
     /** The sink is closed. */
     void sinkClosed(Throwable cause) {
         act(() -> {
+            if (cause instanceof Reopening && attached) {
+                sinkAwaited = true;
+                limitReopening();
+                if (sink.isDialled()) {
+                    sink.dial();
+                }
+                return;
+            }
             // If the sink is not open, this side has closed it, and a newer one may be on its way.
             if (sinkOpen) {
-                sinkOpen = false;
-                ends(cause);
-                closeSource(cause);
+                sinkIsOver(asFailure(cause));
             }
             redialSink();
         });
@@ -196,6 +229,15 @@ final class Coupling {
     /** The source is open. */
     void sourceOpened() {
         act(() -> {
+            if (state == State.OPEN && source.isDialled()) {
+                // The stream before this one has broken while it was renewed, and its end is still to be told.
+                closeBoth(notReopened());
+                return;
+            }
+            if (hasSource()) {
+                state = State.OPEN;
+                return;
+            }
             StreamRequest request = asked;
             if (state != State.OPENING || (request == null && !sinkOpen)) {
                 closeSource(new PeerUnreachableException("nobody asks for " + link + " any more"));
@@ -223,7 +265,14 @@ final class Coupling {
 
     /** The source is closed. */
     void sourceClosed(Throwable cause) {
-        act(() -> sourceIsOver(cause));
+        act(() -> {
+            if (cause instanceof Reopening && attached) {
+                state = State.AWAITED;
+                limitReopening();
+            } else {
+                sourceIsOver(asFailure(cause));
+            }
+        });
     }
 
     /** Tells a waiting reader why it gets no stream. */
@@ -231,8 +280,39 @@ final class Coupling {
         act(() -> refuseAsked(cause));
     }
 
+    private boolean hasSource() {
+        return state == State.OPEN || state == State.AWAITED;
+    }
+
+    private void limitReopening() {
+        long number = ++reopenings;
+        timer.after(REOPENING, () -> act(() -> giveUp(number)));
+    }
+
+    private void giveUp(long reopening) {
+        if (attached && reopening == reopenings && (sinkAwaited || state == State.AWAITED)) {
+            closeBoth(notReopened());
+        }
+    }
+
+    /** Why the other half is closed. That is never opened again by itself. */
+    private Throwable asFailure(Throwable cause) {
+        return cause instanceof Reopening ? notReopened() : cause;
+    }
+
+    private PeerUnreachableException notReopened() {
+        return new PeerUnreachableException("a half of " + link + " has ended, and was not opened again");
+    }
+
+    private void sinkIsOver(Throwable cause) {
+        sinkOpen = false;
+        sinkAwaited = false;
+        ends(cause);
+        closeSource(cause);
+    }
+
     private void sourceIsOver(Throwable cause) {
-        if (state == State.OPEN || state == State.OPENING) {
+        if (hasSource() || state == State.OPENING) {
             LOG.debug("the source of {} is closed: {}", link, cause.getMessage());
             ends(cause);
             closeSink(cause);
@@ -249,12 +329,16 @@ final class Coupling {
 
     private void closeSink(Throwable cause) {
         sinkOpen = false;
+        sinkAwaited = false;
         sink.close(cause);
     }
 
     private void closeSource(Throwable cause) {
         if (state == State.OPENING || state == State.OPEN) {
             state = State.CLOSING;
+        } else if (state == State.AWAITED) {
+            // There may be no stream whose end would be told.
+            state = State.IDLE;
         }
         source.close(cause);
     }
@@ -294,7 +378,7 @@ final class Coupling {
     }
 
     private void tellListener() {
-        boolean isAttached = !closed && sinkOpen && state == State.OPEN;
+        boolean isAttached = !closed && sinkOpen && hasSource();
         if (isAttached && !attached) {
             end = null;
             attached = true;

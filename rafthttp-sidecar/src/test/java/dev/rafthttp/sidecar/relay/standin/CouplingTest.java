@@ -7,6 +7,7 @@ import dev.rafthttp.coupling.StreamCoupler.StreamRequest;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.error.Reopening;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.sidecar.relay.Relays;
 import java.time.Duration;
@@ -484,5 +485,98 @@ class CouplingTest {
         });
 
         assertThat(order).containsExactly("dial", "dialled", "accept");
+    }
+
+    private Coupling attached(Coupling coupling) {
+        coupling.sinkAsked(request("b"));
+        coupling.sourceAsked(request("a"));
+        coupling.sinkOpened();
+        coupling.sourceOpened();
+        assertThat(told).containsExactly("attached " + LINK);
+        told.clear();
+        log.clear();
+        return coupling;
+    }
+
+    @Test
+    void shouldCloseNothingWhenBothHalvesAreOpenedAgainAtOnce() {
+        Coupling coupling = attached(besideTheReader());
+
+        coupling.sourceClosed(new Reopening());
+        coupling.sinkClosed(new Reopening());
+        coupling.sourceAsked(request("a"));
+        coupling.sinkAsked(request("b"));
+        coupling.sinkOpened();
+        coupling.sourceOpened();
+        timers.forEach(Runnable::run);
+
+        assertDone("accept a", "accept b");
+        assertThat(told).isEmpty();
+    }
+
+    @Test
+    void shouldCloseTheSourceWhenTheSinkIsRefusedThatWasToBeOpenedAgain() {
+        Coupling coupling = attached(besideTheWriter());
+        coupling.sinkClosed(new Reopening());
+        assertDone("dial sink");
+
+        coupling.sinkRefused();
+        timers.forEach(Runnable::run);
+
+        assertDone("close source", "dial sink");
+    }
+
+    @Test
+    void shouldCloseBothHalvesWhenTheReaderDoesNotAskAgain() {
+        Coupling coupling = attached(alone());
+        coupling.sinkClosed(new Reopening());
+
+        timers.remove().run();
+
+        assertDone("close sink", "close source");
+        assertThat(told).singleElement().asString().endsWith("was not opened again");
+    }
+
+    @Test
+    void shouldBeginAnewWhenTheSourceIsNotOpenedAgain() {
+        Coupling coupling = attached(alone());
+        coupling.sourceClosed(new Reopening());
+
+        timers.remove().run();
+        coupling.sinkAsked(request("b"));
+
+        assertDone("close sink", "close source", "dial source");
+    }
+
+    @Test
+    void shouldDialWhenTheReaderAsksForANewerStreamWhileTheSourceIsOpenedAgain() {
+        Coupling coupling = attached(alone());
+        coupling.sourceClosed(new Reopening());
+
+        coupling.sinkAsked(request("b"));
+
+        assertDone("close sink", "close source", "dial source");
+    }
+
+    @Test
+    void shouldGiveEachReopeningItsOwnTime() {
+        Coupling coupling = attached(alone());
+        coupling.sourceClosed(new Reopening());
+        coupling.sourceOpened();
+        coupling.sourceClosed(new Reopening());
+
+        timers.remove().run();
+
+        assertDone();
+    }
+
+    @Test
+    void shouldCloseTheNextSourceWhenItOpensBeforeTheLossOfTheLastIsTold() {
+        Coupling coupling = attached(alone());
+
+        coupling.sourceOpened();
+        coupling.sourceClosed(LOST);
+
+        assertDone("close sink", "close source");
     }
 }
