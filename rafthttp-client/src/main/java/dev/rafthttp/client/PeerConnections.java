@@ -16,6 +16,7 @@ import org.eclipse.jetty.client.HttpClient;
 final class PeerConnections {
     private final Peer peer;
     private final Map<StreamType, StreamDialer> dialers;
+    private final List<ServedStreamRenewal> served;
     private final Prober prober;
     private final SnapshotSender snapshots;
 
@@ -33,6 +34,9 @@ final class PeerConnections {
                 : Map.of(
                         StreamType.MSGAPP, new StreamDialer(environment, http, headers, peer, StreamType.MSGAPP),
                         StreamType.MESSAGE, new StreamDialer(environment, http, headers, peer, StreamType.MESSAGE));
+        served = dialers.entrySet().stream()
+                .map(lane -> new ServedStreamRenewal(peer, lane.getKey(), lane.getValue()))
+                .toList();
         prober = new Prober(environment, http, peer);
         snapshots = new SnapshotSender(environment, http, headers, peer);
     }
@@ -66,7 +70,7 @@ final class PeerConnections {
      * @param within after a random part of this time, so that the streams of many peers are not opened together
      */
     void renewStream(Duration within) {
-        dialers.values().forEach(StreamDialer::finishServedIfOutdated);
+        served.forEach(ServedStreamRenewal::finishIfOutdated);
         if (dialers.values().stream().noneMatch(StreamDialer::isRenewing)) {
             for (StreamDialer dialer : dialers.values()) {
                 if (dialer.renewIfOutdated(within)) {

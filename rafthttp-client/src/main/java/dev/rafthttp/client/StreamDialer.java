@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  *       Messages wait meanwhile.
  *   <li>In etcd's dialect only the peer can end its stream without a loss, and it does so when it accepts another one.
  *       So this member dials the other stream first, and reads the old one to its end before it reads the new one.
- *       etcd never does that. So this member then also finishes the stream that it writes, and the peer dials it again.
+ *       etcd never does that; see {@link ServedStreamRenewal}.
  * </ul>
  *
  * If the peer does not answer or accept that, the present stream stays.
@@ -101,8 +101,8 @@ final class StreamDialer implements DialledStream.Listener {
     /** With which the last stream began that the peer has accepted. */
     private volatile Optional<Object> acceptedCertificates = Optional.empty();
 
-    /** The stream that the peer has dialled on this lane began with these, or with newer ones. */
-    private volatile Optional<Object> servedCertificates = Optional.empty();
+    /** With which the first dial began. */
+    private volatile Optional<Object> firstCertificates = Optional.empty();
 
     private final AtomicBoolean renewing = new AtomicBoolean();
 
@@ -185,8 +185,8 @@ final class StreamDialer implements DialledStream.Listener {
             return;
         }
         certificates = certificatesNow();
-        if (servedCertificates.isEmpty()) {
-            servedCertificates = certificates;
+        if (firstCertificates.isEmpty()) {
+            firstCertificates = certificates;
         }
         DialledStream dialled = peer.dialect() == Dialect.PUSH
                 ? new PushStream(http, headers, environment, peer, type, this)
@@ -210,7 +210,11 @@ final class StreamDialer implements DialledStream.Listener {
         Optional<Object> before = acceptedCertificates;
         acceptedCertificates = certificates;
         if (before.isPresent() && !before.equals(certificates)) {
-            LOG.info("opened the {} stream with peer {} again, with {}", type.label(), peer.id(), text(certificates));
+            LOG.info(
+                    "opened the {} stream with peer {} again, with {}",
+                    type.label(),
+                    peer.id(),
+                    certificates.orElse("no certificates"));
         }
     }
 
@@ -307,31 +311,15 @@ final class StreamDialer implements DialledStream.Listener {
         return true;
     }
 
-    /**
-     * Finishes the stream of etcd's dialect that the peer has dialled, if that of this member has newer certificates.
-     * Then it is known that both accept them.
-     */
-    void finishServedIfOutdated() {
+    /** The certificates of the last stream that the peer has accepted; empty while they are those of the first dial. */
+    Optional<Object> renewedCertificates() {
         Optional<Object> accepted = acceptedCertificates;
-        boolean isServed = peer.dialect() == Dialect.ETCD && peer.isAttached(type);
-        if (!isServed || accepted.isEmpty() || accepted.equals(servedCertificates)) {
-            return;
-        }
-        servedCertificates = accepted;
-        // Other readers would replace the stream themselves. A relay does not wait for that, since it closes both
-        // halves.
-        if (peer.isReadByEtcd(type) || !byItself) {
-            LOG.info(
-                    "ending the {} stream to peer {}, so that it dials again with {}",
-                    type.label(),
-                    peer.id(),
-                    text(accepted));
-            peer.finishStream(type);
-        }
+        return accepted.equals(firstCertificates) ? Optional.empty() : accepted;
     }
 
-    private static String text(Optional<Object> certificates) {
-        return certificates.map(Object::toString).orElse("no certificates");
+    /** False if a coupler decides when to dial. */
+    boolean dialsByItself() {
+        return byItself;
     }
 
     private void beginRenewal() {
@@ -390,12 +378,14 @@ final class StreamDialer implements DialledStream.Listener {
 
     private void notRenewed(RaftTransportException cause) {
         renewing.set(false);
-        if (notRenewedLog.acquire() >= 0) {
+        long suppressed = notRenewedLog.acquire();
+        if (suppressed >= 0) {
             LOG.warn(
-                    "the {} stream with peer {} keeps its old certificates: {}",
+                    "the {} stream with peer {} keeps its old certificates: {}; {} more since the last such line",
                     type.label(),
                     peer.id(),
-                    cause.getMessage());
+                    cause.getMessage(),
+                    suppressed);
         }
     }
 
