@@ -73,7 +73,7 @@ public final class Commands {
         ConfigFile file = ConfigFile.ofCommandLine(args, environment, mistakes);
         Settings settings = new Settings(environment, file);
         CommandLine commandLine = new CommandLine(CommandSpec.create().name("rafthttp"));
-        for (Object command : commands) {
+        for (Object command : named(args, commands)) {
             CommandLine line = new CommandLine(command);
             addCommonOptions(line.getCommandSpec());
             commandLine.addSubcommand(line);
@@ -110,6 +110,17 @@ public final class Commands {
                     settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
                     return new CommandLine.RunLast().execute(parsed);
                 });
+    }
+
+    /** The command that the arguments name, or else all. To read the options of the others would delay each start. */
+    private static List<?> named(String[] args, List<?> commands) {
+        for (Object command : commands) {
+            CommandLine.Command description = command.getClass().getAnnotation(CommandLine.Command.class);
+            if (args.length > 0 && description != null && description.name().equals(args[0])) {
+                return List.of(command);
+            }
+        }
+        return commands;
     }
 
     private static void addCommonOptions(CommandSpec command) {
