@@ -8,6 +8,9 @@ import java.util.concurrent.locks.LockSupport;
 final class Await {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    /** Each look takes the cores from the members. So a pause may be this fraction of the time that has passed. */
+    private static final int PAUSES_PER_WAIT = 30;
+
     private Await() {}
 
     /** The state to wait for. A condition that throws counts as false, because a broken cluster answers with errors. */
@@ -46,7 +49,7 @@ final class Await {
             if (System.nanoTime() - start > patience.toNanos()) {
                 throw new TimedOutException("no " + what + " within " + patience.toSeconds() + " s" + last);
             }
-            LockSupport.parkNanos(POLL_NANOS);
+            LockSupport.parkNanos(Math.max(POLL_NANOS, (System.nanoTime() - start) / PAUSES_PER_WAIT));
         }
     }
 }

@@ -37,7 +37,7 @@ final class Load implements AutoCloseable {
      * Between the puts of a writer that goes on while a test does something else. Without it the writers would fill the processor,
      * and all that the test waits for would take longer.
      */
-    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final Duration PAUSE = Duration.ofMillis(200);
 
     private final Ledger ledger;
     private final String prefix;

@@ -52,7 +52,7 @@ final class Relay implements AutoCloseable {
     void awaitReady() {
         await("readiness of the relay whose log is in " + folder)
                 .atMost(Duration.ofMinutes(3))
-                .pollInterval(Duration.ofMillis(100))
+                .pollInterval(Duration.ofMillis(250))
                 .ignoreExceptions()
                 .until(() -> !request("GET", "/readyz", "").isEmpty());
     }
