@@ -704,6 +704,11 @@
             </executions>
             <configuration>
               <quiet>true</quiet>
+              <!-- It ends before the second compiler pays. -->
+              <additionalJOptions>
+                <option>-J-XX:TieredStopAtLevel=1</option>
+                <option>-J-XX:+UseSerialGC</option>
+              </additionalJOptions>
               <!-- Not every public method needs a comment; what a comment refers to must exist. -->
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
