@@ -36,8 +36,15 @@ final class Compose implements AutoCloseable {
         this.program = program();
     }
 
-    /** The command {@code docker compose} or, if docker has no such plugin, {@code docker-compose}. */
+    /**
+     * The program that the environment variable {@code COMPOSE_PROGRAM} names; or else {@code docker compose} or, if docker
+     * has no such plugin, {@code docker-compose}.
+     */
     private static List<String> program() {
+        String chosen = System.getenv().getOrDefault("COMPOSE_PROGRAM", "");
+        if (!chosen.isEmpty()) {
+            return List.of(chosen);
+        }
         if (Shell.succeeds(LIMIT, "docker", "compose", "version")) {
             return List.of("docker", "compose");
         }
