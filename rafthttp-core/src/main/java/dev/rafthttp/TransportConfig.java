@@ -199,7 +199,7 @@ public record TransportConfig(
         private Duration redialMin = Duration.ofMillis(50);
         private Duration redialMax = Duration.ofSeconds(1);
         private Duration refusedRedial = Duration.ofSeconds(5);
-        private Duration probeInterval = Duration.ofSeconds(5);
+        private Duration probeInterval = Duration.ofSeconds(3);
         private Duration slowDelay = Duration.ofMillis(40);
         private Duration snapshotTimeout = Duration.ofSeconds(30);
         private Duration closeTimeout = Duration.ofSeconds(5);
@@ -322,7 +322,10 @@ public record TransportConfig(
             return this;
         }
 
-        /** How often each peer is probed. Default 5 s. */
+        /**
+         * How often each peer is probed. Default 3 s. An unused connection is closed after 4 s. From that interval on, each
+         * probe opens a new one, and its round trip includes the handshakes.
+         */
         public Builder probeInterval(Duration interval) {
             this.probeInterval = interval;
             return this;

@@ -44,7 +44,7 @@ class TransportConfigTest {
         assertThat(config.redialMin()).hasMillis(50);
         assertThat(config.redialMax()).hasMillis(1000);
         assertThat(config.refusedRedial()).hasMillis(5000);
-        assertThat(config.probeInterval()).hasMillis(5000);
+        assertThat(config.probeInterval()).hasMillis(3000);
         assertThat(config.closeTimeout()).hasMillis(5000);
         assertThat(config.remotePolicy()).isSameAs(RemotePolicy.DENY);
         assertThat(config.maxRemotes()).isEqualTo(16);

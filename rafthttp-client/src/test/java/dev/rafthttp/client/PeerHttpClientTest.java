@@ -3,6 +3,9 @@ package dev.rafthttp.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -34,5 +37,16 @@ class PeerHttpClientTest {
             clients.stop();
             executor.shutdown();
         }
+    }
+
+    /** Otherwise each probe costs the handshakes of TCP and TLS, and reports them as the round trip. */
+    @Test
+    void shouldKeepAConnectionUntilTheNextProbeWhenTheIntervalIsTheDefault() {
+        TransportConfig config =
+                TransportConfig.builder(new MemberId(1), new ClusterId(1)).build();
+
+        HttpClient http = new PeerHttpClient(config, Runnable::run, Optional.empty()).jetty();
+
+        assertThat(Duration.ofMillis(http.getIdleTimeout())).isGreaterThan(config.probeInterval());
     }
 }

@@ -28,7 +28,7 @@ final class LinkDelay {
     /** There is one round trip per link heartbeat interval. So a longer delay decides after 3.5 s by default. */
     private static final int KEPT = 13;
 
-    /** With a probe every 5 s, a longer delay decides after 15 s. */
+    /** With a probe every 3 s, a longer delay decides after 9 s. */
     private static final int KEPT_PROBES = 5;
 
     /** This many lost streams within {@link #LOST_NANOS} make a peer slow. */
