@@ -37,8 +37,9 @@ final class StreamServlet extends HttpServlet {
         this.environment = environment;
         this.guard = guard;
         // Twice per interval, so that no acknowledgement is late by a whole interval.
+        // A busy stream is acknowledged at each tick. The rest of the interval is for a tick that comes late.
         this.ticker = new StreamTicker(
-                environment.scheduler(), environment.config().ackInterval().toNanos() / 2);
+                environment.scheduler(), environment.config().ackInterval().toNanos() / 5 * 4);
     }
 
     @Override
