@@ -65,15 +65,23 @@ public final class Drainers {
         return new Drainers(executor, Math.max(1, Runtime.getRuntime().availableProcessors() / 2), nowNanos);
     }
 
-    /** Whether a sender that has found a lane idle writes the lane itself. If true, the sender must write. */
+    /**
+     * Whether a sender that has found a lane idle writes the lane itself. If true, the sender must write. While many lanes
+     * wait, a pause between writes means that the drainers get no processor, and not that there is little to do.
+     */
     public boolean letSenderWrite(long nowNanos) {
         int before = nowNanos - lastWriteNanos < LaneDrain.BUSY_WITHIN_NANOS ? sendersWrites : 0;
-        if (before >= SENDERS_WRITES) {
+        if (before >= SENDERS_WRITES || areBehind()) {
             return false;
         }
         sendersWrites = before + 1;
         lastWriteNanos = nowNanos;
         return true;
+    }
+
+    /** Whether more lanes wait than a cluster of five has. */
+    boolean areBehind() {
+        return waiting.get() > SENDERS_WRITES;
     }
 
     /** A lane has just been written. */

@@ -24,6 +24,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *       less than {@link #BUSY_WITHIN_NANOS} ago is therefore left to the drainers. While they wake up, messages
  *       gather.
  *   <li>A sender writes at most {@link #SENDER_BATCHES} batches. Then the drainers take over.
+ *   <li>The peer closes a stream that is silent. So if the drainers do not reach a lane in time, the timer's thread writes one
+ *       batch.
  * </ul>
  *
  * <h2>Why no request is overlooked</h2>
@@ -54,14 +56,17 @@ abstract class LaneDrain {
      */
     public static final int SENDER_BATCHES = 4;
 
-    /** How many of them a drainer may write before it drains the next lane. */
+    /** How many of them a drainer may write before it drains the next lane. While many lanes wait, it writes one. */
     public static final int BATCHES = 8;
 
     private final StreamType type;
     private final Clock clock;
     private final Drainers drainers;
     private final AtomicBoolean draining = new AtomicBoolean();
-    private final Runnable drainTask = () -> drain(BATCHES);
+    /** Whether the token waits for a drainer. The thread that changes this from true to false owns the token. */
+    private final AtomicBoolean handedOver = new AtomicBoolean();
+
+    private final Runnable drainTask = this::drainInTurn;
     private volatile long lastWriteNanos;
 
     LaneDrain(StreamType type, Clock clock, Drainers drainers) {
@@ -113,12 +118,30 @@ abstract class LaneDrain {
 
     /** Gives the token to the drainers. Returns false if they cannot take it. */
     private boolean handOver() {
+        handedOver.set(true);
         try {
             drainers.execute(type, drainTask);
             return true;
         } catch (RuntimeException | Error e) {
             notHandedOver(e);
-            return false;
+            return !takeOver();
+        }
+    }
+
+    private boolean takeOver() {
+        return handedOver.compareAndSet(true, false);
+    }
+
+    private void drainInTurn() {
+        if (takeOver()) {
+            drain(drainers.areBehind() ? 1 : BATCHES);
+        }
+    }
+
+    /** Writes once, if the lane waits for a drainer and was last written before this time. */
+    final void drainIfSilentSince(long nanos) {
+        if (lastWriteNanos - nanos < 0 && takeOver()) {
+            drain(1);
         }
     }
 

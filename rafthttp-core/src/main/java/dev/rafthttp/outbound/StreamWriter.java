@@ -217,7 +217,12 @@ public final class StreamWriter extends LaneDrain {
         Optional<Throwable> death = mayCut ? stream.deathBy(now) : Optional.empty();
         if (death.isPresent()) {
             stream.close(death.get());
-        } else if (phase == Phase.ATTACHED && stream.isHeartbeatDue(now)) {
+            return;
+        }
+        if (heartbeatDue) {
+            drainIfSilentSince(now - config.linkHeartbeatInterval().toNanos());
+        }
+        if (phase == Phase.ATTACHED && stream.isHeartbeatDue(now)) {
             heartbeatDue = true;
             signal();
         }

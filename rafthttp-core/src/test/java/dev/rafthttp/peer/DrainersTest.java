@@ -5,7 +5,11 @@ import static dev.rafthttp.outbound.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.codec.FrameLimits;
+import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.codec.MessageEncoder;
 import dev.rafthttp.fixture.ManualExecutor;
 import dev.rafthttp.fixture.ScriptedPoster;
@@ -15,6 +19,7 @@ import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.outbound.Drainers;
 import dev.rafthttp.outbound.StreamWriter;
+import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,5 +177,81 @@ class DrainersTest {
         for (int lane = 0; lane < Drainers.SENDERS_WRITES; lane++) {
             drainers.letSenderWrite(NOW);
         }
+    }
+
+    @Test
+    void shouldLetNoSenderWriteAfterAPauseWhileManyLanesWait() {
+        for (int lane = 0; lane <= Drainers.SENDERS_WRITES; lane++) {
+            assertThat(drainers.letSenderWrite(NOW * (lane + 1))).isTrue();
+            drainers.execute(StreamType.MSGAPP, () -> {});
+        }
+
+        assertThat(drainers.letSenderWrite(100 * NOW)).isFalse();
+        executor.runAll();
+        assertThat(drainers.letSenderWrite(100 * NOW)).isTrue();
+    }
+
+    /** A peer whose message lane has several batches, and waits between many other lanes. */
+    private static final class Backlog {
+        private static final int MESSAGES = 20;
+
+        private final Surroundings surroundings = new Surroundings();
+        private final ScriptedSink sink = new ScriptedSink();
+        private final List<Message> sent = new ArrayList<>();
+        private final List<Integer> writesBeforeOthers = new ArrayList<>();
+
+        Backlog() {
+            PeerEnvironment environment = surroundings.environment();
+            Peer peer = new Peer(
+                    environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
+            peer.writer(StreamType.MESSAGE).attach(sink, new MessageEncoder(), true);
+            peer.start();
+            // The lane is busy after the first message, and so the others are left to the drainers.
+            for (int i = 1; i <= MESSAGES; i++) {
+                Message large = heartbeat(i).toBuilder()
+                        .setContext(ByteString.copyFrom(new byte[16_000]))
+                        .build();
+                sent.add(large);
+                peer.send(large);
+            }
+            for (int lane = 0; lane <= Drainers.SENDERS_WRITES; lane++) {
+                environment
+                        .drainers()
+                        .execute(
+                                StreamType.MESSAGE,
+                                () -> writesBeforeOthers.add(sink.writes().size()));
+            }
+            assertThat(sink.writes()).hasSize(1);
+        }
+
+        void drain() {
+            surroundings.executor.runAll();
+            assertThat(sink.decodedBy(new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited()))
+                            .messages())
+                    .isEqualTo(sent);
+        }
+    }
+
+    @Test
+    void shouldGiveALaneOneWritePerTurnWhileManyLanesWait() {
+        Backlog backlog = new Backlog();
+
+        backlog.drain();
+
+        assertThat(backlog.writesBeforeOthers).containsOnly(2);
+    }
+
+    @Test
+    void shouldWriteALaneBeforeItsPeerGivesUpWhenNoDrainerReachesIt() {
+        Backlog backlog = new Backlog();
+
+        backlog.surroundings.scheduler.advance(Duration.ofMillis(400));
+        assertThat(backlog.sink.writes()).hasSize(1);
+        backlog.surroundings.scheduler.advance(Duration.ofMillis(300));
+        assertThat(backlog.sink.writes()).hasSize(2);
+        backlog.surroundings.scheduler.advance(Duration.ofMillis(600));
+        assertThat(backlog.sink.writes()).hasSize(3);
+
+        backlog.drain();
     }
 }
