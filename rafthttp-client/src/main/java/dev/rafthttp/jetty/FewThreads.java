@@ -3,9 +3,12 @@ package dev.rafthttp.jetty;
 import dev.rafthttp.runtime.Handover;
 import java.io.Closeable;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.Stream;
 import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,55 +25,122 @@ public final class FewThreads implements Executor {
 
     private final Executor executor;
     private final int threads;
+    private final @Nullable Executor timer;
 
     // Guarded by this.
     private final Queue<Runnable> waiting = new ArrayDeque<>();
-    private int working;
+    /** The workers that take tasks. One that has been replaced only finishes the task that it has. */
+    private final List<Worker> workers;
 
-    /** @param threads how many tasks may run at the same time, 1 or more */
+    private long begunTasks;
+    private boolean isTimed;
+
+    /**
+     * For tasks that do not block.
+     *
+     * @param threads how many tasks may run at the same time, 1 or more
+     */
     public FewThreads(Executor executor, int threads) {
+        this(executor, threads, null);
+    }
+
+    private FewThreads(Executor executor, int threads, @Nullable Executor timer) {
         this.executor = executor;
         this.threads = threads;
+        this.timer = timer;
+        // With room for all, so that a lack of memory cannot leave a task queued without a worker.
+        this.workers = new ArrayList<>(threads);
+    }
+
+    /**
+     * For tasks of which some block. If a task waits too long, twice as many threads replace the busy ones;
+     * docs/adr/0036.
+     *
+     * @param threads how many tasks run at the same time as long as none waits too long, 1 or more
+     * @param timer runs what it is given after the time that a task may wait, and never on the caller's thread
+     */
+    public static FewThreads growing(Executor executor, int threads, Executor timer) {
+        return new FewThreads(executor, threads, timer);
     }
 
     @Override
     public void execute(Runnable task) {
+        Worker worker = new Worker();
         synchronized (this) {
             waiting.add(task);
-            if (working == threads) {
+            if (workers.size() >= threads) {
+                time();
                 return;
             }
-            working++;
+            workers.add(worker);
         }
-        Worker worker = new Worker();
+        start(worker);
+    }
+
+    private void start(Worker worker) {
         try {
             Handover.give(worker, executor);
         } catch (RejectedExecutionException stopped) {
             worker.close();
         } catch (Error e) {
-            ended();
+            notStarted(worker);
             LOG.error("no thread could be started for connections, which wait until the next one comes or goes", e);
         }
     }
 
-    private synchronized void ended() {
-        working--;
+    private synchronized void notStarted(Worker worker) {
+        workers.remove(worker);
+        time();
     }
 
-    /** The next task; null if there is none, and the thread ends its work. */
-    private synchronized @Nullable Runnable next() {
-        Runnable task = waiting.poll();
+    /** Makes sure that the timer runs while tasks wait. */
+    private synchronized void time() {
+        if (timer != null && !isTimed && !waiting.isEmpty()) {
+            long due = begunTasks + waiting.size();
+            try {
+                timer.execute(() -> replacements(due).forEach(this::start));
+                isTimed = true;
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
+                // The task is queued and will run, so its caller must not get an error. The next task tries again.
+                LOG.debug("the wait of {} tasks is not timed", waiting.size(), e);
+            }
+        }
+    }
+
+    /** New workers, unless the tasks that are due have begun, or the executor has no threads even for the last ones. */
+    private synchronized List<Worker> replacements(long dueTasks) {
+        isTimed = false;
+        time();
+        if (begunTasks >= dueTasks || workers.stream().anyMatch(worker -> !worker.hasBegun)) {
+            return List.of();
+        }
+        int count = Math.min(waiting.size(), Math.max(threads, 2 * workers.size()));
+        List<Worker> next = Stream.generate(Worker::new).limit(count).toList();
+        workers.clear();
+        workers.addAll(next);
+        return next;
+    }
+
+    /** The next task; null if the worker ends its work. */
+    private synchronized @Nullable Runnable next(Worker worker) {
+        worker.hasBegun = true;
+        Runnable task = workers.contains(worker) ? waiting.poll() : null;
         if (task == null) {
-            working--;
+            workers.remove(worker);
+        } else {
+            begunTasks++;
         }
         return task;
     }
 
     /** Runs on one thread while tasks wait. */
     private final class Worker implements Runnable, Closeable {
+        // Guarded by FewThreads.this.
+        private boolean hasBegun;
+
         @Override
         public void run() {
-            for (Runnable task = next(); task != null; task = next()) {
+            for (Runnable task = next(this); task != null; task = next(this)) {
                 try {
                     task.run();
                 } catch (RuntimeException | Error e) {
@@ -81,7 +151,7 @@ public final class FewThreads implements Executor {
 
         @Override
         public void close() {
-            for (Runnable task = next(); task != null; task = next()) {
+            for (Runnable task = next(this); task != null; task = next(this)) {
                 if (task instanceof Closeable closeable) {
                     IO.close(closeable);
                 }
@@ -91,6 +161,6 @@ public final class FewThreads implements Executor {
 
     @Override
     public synchronized String toString() {
-        return working + " of " + threads + " threads at work, " + waiting.size() + " tasks waiting";
+        return workers.size() + " of " + threads + " threads at work, " + waiting.size() + " tasks waiting";
     }
 }

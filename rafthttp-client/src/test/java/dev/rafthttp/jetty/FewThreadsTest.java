@@ -109,4 +109,68 @@ class FewThreadsTest {
 
         assertThat(done).containsExactly("closed", "closed");
     }
+
+    /** What waits for the timer, which runs when the test says so. */
+    private final List<Runnable> timer = new ArrayList<>();
+
+    private final FewThreads growing = FewThreads.growing(threads::add, 1, timer::add);
+
+    /** Runs a task that lasts until the timer has run, with more tasks behind it. */
+    private void blockBefore(int tasks) {
+        growing.execute(() -> timer.remove(0).run());
+        for (int i = 0; i < tasks; i++) {
+            growing.execute(() -> done.add("behind"));
+        }
+        threads.remove(0).run();
+    }
+
+    @Test
+    void shouldReplaceAThreadByTwoWhenTasksWaitTooLong() {
+        blockBefore(5);
+
+        assertThat(done).as("done by the thread that was replaced").isEmpty();
+        assertThat(threads).hasSize(2);
+        threads.forEach(Runnable::run);
+        assertThat(done).hasSize(5);
+    }
+
+    @Test
+    void shouldNotCountAThreadThatStillBlocksWhenItHasBeenReplaced() {
+        growing.execute(() -> {
+            timer.remove(0).run();
+            threads.remove(0).run();
+            growing.execute(() -> done.add("later"));
+            threads.remove(0).run();
+            done.add("blocking");
+        });
+        growing.execute(() -> done.add("behind"));
+
+        threads.remove(0).run();
+
+        assertThat(done).containsExactly("behind", "later", "blocking");
+    }
+
+    @Test
+    void shouldAskForNoMoreThreadsWhenThePoolHasNoneForTheLastOnes() {
+        blockBefore(5);
+
+        timer.remove(0).run();
+
+        assertThat(threads).hasSize(2);
+        assertThat(timer).hasSize(1);
+    }
+
+    @Test
+    void shouldNeitherGrowNorTimeWhenABurstIsOverInTime() {
+        for (int i = 0; i < 100; i++) {
+            growing.execute(() -> done.add("quick"));
+        }
+        threads.remove(0).run();
+
+        timer.remove(0).run();
+
+        assertThat(done).hasSize(100);
+        assertThat(threads).isEmpty();
+        assertThat(timer).isEmpty();
+    }
 }

@@ -1,7 +1,7 @@
 package dev.rafthttp.server.connector;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.runtime.Handover;
+import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.runtime.LogLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -53,6 +54,9 @@ public final class Visitors implements Connection.Listener {
 
     /** A slow head is noticed up to this much later than allowed. */
     private static final long TICK_MILLIS = 500;
+
+    /** After this time, or twice as much, a request that waits for one of a few threads gets another one. */
+    private static final long THREAD_WAIT_MILLIS = 25;
 
     private final AccessLimits limits;
     private final LongSupplier nanoTime;
@@ -102,13 +106,18 @@ public final class Visitors implements Connection.Listener {
 
     /**
      * Stands before all other handlers of the server. Notes which connections are in use, lets the requests of a sender wait
-     * that sends too many, and gives all others to the threads of the server.
+     * that sends too many, and gives all others to as few of the server's threads as they need.
      */
     public Handler before(Handler handler) {
         return new Entrance(handler);
     }
 
     private final class Entrance extends Handler.Wrapper {
+        private final Executor threads = FewThreads.growing(
+                task -> getServer().getThreadPool().execute(task),
+                Math.max(2, Runtime.getRuntime().availableProcessors()),
+                look -> getServer().getScheduler().schedule(look, THREAD_WAIT_MILLIS, TimeUnit.MILLISECONDS));
+
         Entrance(Handler handler) {
             super(handler);
         }
@@ -119,11 +128,10 @@ public final class Visitors implements Connection.Listener {
             Components server = request.getComponents();
             Runnable later = () -> handleLate(request, response, callback);
             if (waitNanos > 0) {
-                server.getScheduler()
-                        .schedule(() -> server.getExecutor().execute(later), waitNanos, TimeUnit.NANOSECONDS);
+                server.getScheduler().schedule(() -> threads.execute(later), waitNanos, TimeUnit.NANOSECONDS);
             } else if (request.getConnectionMetaData().getConnector() instanceof ReadyConnector) {
                 // This may be one of the few threads that read heads, and some requests hold their thread for long.
-                Handover.give(later, server.getExecutor());
+                threads.execute(later);
             } else {
                 return super.handle(request, response, callback);
             }
