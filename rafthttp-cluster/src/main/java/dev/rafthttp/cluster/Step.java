@@ -42,6 +42,7 @@ record Step(Fault fault, Member member) {
                 writers.awaitMore(ENOUGH_WRITES, PATIENCE);
                 fault.heal(cluster, member);
             }
+            writers.slowDown();
             healthyAfter = cluster.awaitHealthy(name, PATIENCE);
         }
         Map<String, String> acknowledged = writers.acknowledged();

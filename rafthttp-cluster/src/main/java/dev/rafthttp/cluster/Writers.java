@@ -24,6 +24,8 @@ final class Writers implements AutoCloseable {
     /** The pause between two writes of one client. Without it, the writers would use all processors. */
     private static final long PAUSE_MILLIS = 50;
 
+    private static final long SLOW_PAUSE_MILLIS = 200;
+
     private static final long CLOSE_SECONDS = 30;
 
     private final String prefix;
@@ -36,6 +38,7 @@ final class Writers implements AutoCloseable {
     private final AtomicLong next = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
     private final Map<String, String> acknowledged = new HashMap<>();
+    private volatile long pauseMillis = PAUSE_MILLIS;
     private long lastNanos = System.nanoTime();
     private long longestPauseNanos;
 
@@ -53,7 +56,7 @@ final class Writers implements AutoCloseable {
         try {
             do {
                 writeOne(store);
-            } while (!stopped.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS));
+            } while (!stopped.await(pauseMillis, TimeUnit.MILLISECONDS));
         } catch (InterruptedException stop) {
             Thread.currentThread().interrupt();
         }
@@ -106,6 +109,11 @@ final class Writers implements AutoCloseable {
     void awaitMore(int writes, Duration patience) throws Await.TimedOutException, InterruptedException {
         int enough = count() + writes;
         Await.until(writes + " more writes", patience, () -> count() >= enough);
+    }
+
+    /** Lets the writers go on at a quarter of their pace, which leaves the cores to a member that starts. */
+    void slowDown() {
+        pauseMillis = SLOW_PAUSE_MILLIS;
     }
 
     /** Stops the writers, and waits for their end. */
