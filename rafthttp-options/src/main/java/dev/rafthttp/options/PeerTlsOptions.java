@@ -144,7 +144,8 @@ public final class PeerTlsOptions {
                 ? required(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, CLIENT_CERT_AUTH, mistakes)
                 : path(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, mistakes);
         Optional<Path> revoked = path(CRL_FILE, crlFile, TlsFile.CRL, mistakes);
-        TlsProtocol protocol = protocol(mistakes);
+        TlsProtocol protocol = new ProtocolOptions(MIN_VERSION, MAX_VERSION, CIPHER_SUITES)
+                .read(minVersion, maxVersion, cipherSuites, mistakes);
         if (certificate.isEmpty() || key.isEmpty()) {
             return Optional.empty();
         }
@@ -208,46 +209,6 @@ public final class PeerTlsOptions {
             mistakes.add(MEMBER_NAME, String.valueOf(memberName), expected);
             return MemberBinding.BY_HOST;
         }
-    }
-
-    /** @return all that is safe if there is a mistake */
-    private TlsProtocol protocol(Mistakes mistakes) {
-        TlsVersion min = version(MIN_VERSION, minVersion, TlsVersion.TLS_1_2, mistakes);
-        TlsVersion max = version(MAX_VERSION, maxVersion, TlsVersion.TLS_1_3, mistakes);
-        if (min.compareTo(max) > 0) {
-            mistakes.add(MIN_VERSION, min.toString(), "a version that is not newer than " + MAX_VERSION + " " + max);
-            return TlsProtocol.ANY;
-        }
-        List<String> suites = cipherSuites(min, mistakes);
-        return new TlsProtocol(min, max, suites);
-    }
-
-    private static TlsVersion version(String option, @Nullable String text, TlsVersion otherwise, Mistakes mistakes) {
-        return Values.parse(option, text, TlsVersion::parse, "TLS1.2 or TLS1.3", mistakes)
-                .orElse(otherwise);
-    }
-
-    private List<String> cipherSuites(TlsVersion min, Mistakes mistakes) {
-        if (cipherSuites == null) {
-            return List.of();
-        }
-        if (min != TlsVersion.TLS_1_2) {
-            mistakes.add(
-                    CIPHER_SUITES, cipherSuites, "nothing, since they are for TLS1.2, and there is " + MIN_VERSION);
-            return List.of();
-        }
-        List<String> known = new ArrayList<>();
-        for (String suite : cipherSuites.split(",", -1)) {
-            if (TlsProtocol.isOfTls12(suite.strip())) {
-                known.add(suite.strip());
-            } else {
-                mistakes.add(
-                        CIPHER_SUITES,
-                        suite.strip(),
-                        "a cipher suite of TLS1.2 that this JVM speaks, as in TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
-            }
-        }
-        return known;
     }
 
     private static List<String> list(
@@ -315,5 +276,63 @@ public final class PeerTlsOptions {
         };
         mistakes.add(
                 option, mistake.path().toString(), mistake.file().expected() + "; but the file " + mistake.problem());
+    }
+
+    /**
+     * The names of the three options that choose what TLS speaks. The peers' side and the node's side each have their own.
+     *
+     * @param minOption gives the oldest version
+     * @param maxOption gives the newest version
+     * @param suitesOption gives the cipher suites of TLS 1.2
+     */
+    public record ProtocolOptions(String minOption, String maxOption, String suitesOption) {
+        /**
+         * Reads their values, each null if it is not given. Adds what is wrong to the mistakes.
+         *
+         * @return all that is safe if there is a mistake
+         */
+        public TlsProtocol read(
+                @Nullable String minVersion,
+                @Nullable String maxVersion,
+                @Nullable String cipherSuites,
+                Mistakes mistakes) {
+            TlsVersion min = version(minOption, minVersion, TlsVersion.TLS_1_2, mistakes);
+            TlsVersion max = version(maxOption, maxVersion, TlsVersion.TLS_1_3, mistakes);
+            if (min.compareTo(max) > 0) {
+                mistakes.add(minOption, min.toString(), "a version that is not newer than " + maxOption + " " + max);
+                return TlsProtocol.ANY;
+            }
+            List<String> suites = cipherSuites(cipherSuites, min, mistakes);
+            return new TlsProtocol(min, max, suites);
+        }
+
+        private static TlsVersion version(
+                String option, @Nullable String text, TlsVersion otherwise, Mistakes mistakes) {
+            return Values.parse(option, text, TlsVersion::parse, "TLS1.2 or TLS1.3", mistakes)
+                    .orElse(otherwise);
+        }
+
+        private List<String> cipherSuites(@Nullable String cipherSuites, TlsVersion min, Mistakes mistakes) {
+            if (cipherSuites == null) {
+                return List.of();
+            }
+            if (min != TlsVersion.TLS_1_2) {
+                mistakes.add(
+                        suitesOption, cipherSuites, "nothing, since they are for TLS1.2, and there is " + minOption);
+                return List.of();
+            }
+            List<String> known = new ArrayList<>();
+            for (String suite : cipherSuites.split(",", -1)) {
+                if (TlsProtocol.isOfTls12(suite.strip())) {
+                    known.add(suite.strip());
+                } else {
+                    mistakes.add(
+                            suitesOption,
+                            suite.strip(),
+                            "a cipher suite of TLS1.2 that this JVM speaks, as in TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
+                }
+            }
+            return known;
+        }
     }
 }

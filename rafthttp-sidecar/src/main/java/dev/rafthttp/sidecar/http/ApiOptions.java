@@ -2,12 +2,14 @@ package dev.rafthttp.sidecar.http;
 
 import dev.rafthttp.options.HttpUrl;
 import dev.rafthttp.options.Mistakes;
+import dev.rafthttp.options.PeerTlsOptions.ProtocolOptions;
 import dev.rafthttp.options.Values;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsFile;
 import dev.rafthttp.tls.TlsMistake;
+import dev.rafthttp.tls.TlsProtocol;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -21,6 +23,9 @@ public final class ApiOptions {
 
     static final String NODE_CERT_FILE = "--node-cert-file";
     static final String NODE_KEY_FILE = "--node-key-file";
+    static final String MIN_VERSION = "--node-tls-min-version";
+    static final String MAX_VERSION = "--node-tls-max-version";
+    static final String CIPHER_SUITES = "--node-cipher-suites";
 
     private static final String ADDRESS = HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX
             + ", in an existing folder whose path has at most " + ApiServer.MAX_UNIX_FOLDER_BYTES;
@@ -50,6 +55,24 @@ public final class ApiOptions {
             paramLabel = "FILE",
             description = "the certificate's private key, PEM, not encrypted")
     public @Nullable String keyFile;
+
+    @Option(
+            names = MIN_VERSION,
+            paramLabel = "VERSION",
+            description = "the API's oldest version of TLS, TLS1.2 or TLS1.3 (default TLS1.2)")
+    public @Nullable String minVersion;
+
+    @Option(
+            names = MAX_VERSION,
+            paramLabel = "VERSION",
+            description = "the API's newest version of TLS, TLS1.2 or TLS1.3 (default TLS1.3)")
+    public @Nullable String maxVersion;
+
+    @Option(
+            names = CIPHER_SUITES,
+            paramLabel = "SUITE,…",
+            description = "the API's cipher suites of TLS1.2, the preferred one first (default: all that are safe)")
+    public @Nullable String cipherSuites;
 
     /**
      * Reads the address. An address that is wrong, or that everybody could use without a token, is added to the
@@ -89,6 +112,9 @@ public final class ApiOptions {
     public Optional<PeerTls> tls(Optional<URI> address, Mistakes mistakes) {
         boolean isHttps = address.filter(url -> "https".equals(url.getScheme())).isPresent();
         if (certFile == null && keyFile == null) {
+            refuseWithoutTls(MIN_VERSION, minVersion, mistakes);
+            refuseWithoutTls(MAX_VERSION, maxVersion, mistakes);
+            refuseWithoutTls(CIPHER_SUITES, cipherSuites, mistakes);
             if (isHttps) {
                 mistakes.add(LISTEN_NODE, listenNode, "http, or else " + NODE_CERT_FILE + " and " + NODE_KEY_FILE);
             }
@@ -102,10 +128,12 @@ public final class ApiOptions {
         }
         Optional<Path> certificate = file(NODE_CERT_FILE, certFile, TlsFile.CERTIFICATE, NODE_KEY_FILE, mistakes);
         Optional<Path> key = file(NODE_KEY_FILE, keyFile, TlsFile.KEY, NODE_CERT_FILE, mistakes);
+        TlsProtocol protocol = new ProtocolOptions(MIN_VERSION, MAX_VERSION, CIPHER_SUITES)
+                .read(minVersion, maxVersion, cipherSuites, mistakes);
         if (certificate.isEmpty() || key.isEmpty()) {
             return Optional.empty();
         }
-        PeerTls tls = PeerTls.of(certificate.get(), key.get());
+        PeerTls tls = PeerTls.of(certificate.get(), key.get()).speaking(protocol);
         for (TlsMistake mistake : tls.mistakes()) {
             mistakes.add(
                     mistake.file() == TlsFile.KEY ? NODE_KEY_FILE : NODE_CERT_FILE,
@@ -113,6 +141,12 @@ public final class ApiOptions {
                     mistake.file().expected() + "; but the file " + mistake.problem());
         }
         return Optional.of(tls);
+    }
+
+    private static void refuseWithoutTls(String option, @Nullable String value, Mistakes mistakes) {
+        if (value != null) {
+            mistakes.add(option, value, "nothing, or else " + NODE_CERT_FILE);
+        }
     }
 
     private static Optional<Path> file(

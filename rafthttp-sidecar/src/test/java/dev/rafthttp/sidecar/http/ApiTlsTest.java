@@ -9,6 +9,8 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsVersion;
 import dev.rafthttp.tls.TrustedCa;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLSocket;
@@ -47,7 +50,8 @@ class ApiTlsTest {
     @BeforeEach
     void start() throws IOException {
         PeerTls issued = ca.mutual(folder, "node", "127.0.0.1");
-        files = PeerTls.of(issued.certFile(), issued.keyFile());
+        files = PeerTls.of(issued.certFile(), issued.keyFile())
+                .speaking(new TlsProtocol(TlsVersion.TLS_1_3, TlsVersion.TLS_1_3, List.of()));
         Path token = Files.writeString(folder.resolve("token"), SECRET.orElseThrow());
         server = new ApiServer(
                 url, Optional.of(TokenFile.read(token)), Optional.of(files), new Handler.Abstract.NonBlocking() {
@@ -134,9 +138,21 @@ class ApiTlsTest {
         assertThatThrownBy(() -> ask(SECRET, next, Map.of())).hasMessageContaining("it answered 401");
     }
 
+    @Test
+    void shouldRefuseAClientWhenItsVersionIsTooOld() throws IOException {
+        try (SSLSocket socket = connect()) {
+            socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+
+            assertThatThrownBy(socket::startHandshake).hasMessageContaining("protocol_version");
+        }
+    }
+
+    private SSLSocket connect() throws IOException {
+        return (SSLSocket) trusted(ca).newContext().getSocketFactory().createSocket("127.0.0.1", url.getPort());
+    }
+
     private X509Certificate shown() throws IOException {
-        try (SSLSocket socket =
-                (SSLSocket) trusted(ca).newContext().getSocketFactory().createSocket("127.0.0.1", url.getPort())) {
+        try (SSLSocket socket = connect()) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
     }

@@ -364,12 +364,16 @@ class SidecarChecksTest {
         assertMistakes("--listen-node \"http://127.0.0.1:2381\": expected https, since there is --node-cert-file");
 
         flags.api.listenNode = "https://127.0.0.1:2381";
+        flags.api.maxVersion = "TLS1.2";
+        flags.api.cipherSuites = SUITE;
         flags.callbackUrl = "https://127.0.0.1:8080/take";
         flags.nodeTrustedCaFile = files.trustedCaFile().orElseThrow().toString();
 
         SidecarOptions options = conclude();
 
-        assertThat(options.nodeTls()).contains(PeerTls.of(files.certFile(), files.keyFile()));
+        assertThat(options.nodeTls())
+                .contains(PeerTls.of(files.certFile(), files.keyFile())
+                        .speaking(new TlsProtocol(TlsVersion.TLS_1_2, TlsVersion.TLS_1_2, List.of(SUITE))));
         assertThat(options.callbackCa()).isPresent();
     }
 
@@ -379,8 +383,10 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.api.listenNode = "https://127.0.0.1:2381";
         flags.nodeTrustedCaFile = "ca.pem";
+        flags.api.minVersion = "TLS1.3";
 
         assertMistakes(
+                "--node-tls-min-version \"TLS1.3\": expected nothing, or else --node-cert-file",
                 "--listen-node \"https://127.0.0.1:2381\": expected http, or else --node-cert-file and --node-key-file",
                 "--node-trusted-ca-file \"ca.pem\": expected nothing, or else --callback-url https://…");
     }
