@@ -27,9 +27,6 @@ public final class PeerConnectors implements AutoCloseable {
     /** The largest buffer that Jetty's pool keeps. A larger one would be allocated, and zeroed, for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
-    /** When this member comes back, all members of a large cluster may dial at the same moment. */
-    private static final int BACKLOG = 1024;
-
     private final HttpConfiguration http;
     private final Duration idleTimeout;
     private final Optional<ServerTls> tls;
@@ -75,7 +72,6 @@ public final class PeerConnectors implements AutoCloseable {
         visitors.addTo(connector);
         connector.setHost(host);
         connector.setPort(port);
-        connector.setAcceptQueueSize(BACKLOG);
         connector.setIdleTimeout(idleTimeout.toMillis());
         connector.open();
         connectors.add(connector);

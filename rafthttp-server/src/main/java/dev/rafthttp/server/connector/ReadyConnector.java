@@ -28,6 +28,12 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * done so. {@link Visitors#before} gives the requests to the pool when their heads are complete.
  */
 public final class ReadyConnector extends ServerConnector {
+    /**
+     * How many connections may wait to be accepted. One more loses a second, until TCP tries again. Java's 50 are too few when
+     * a stranger opens many, or when all members of a large cluster dial at the same moment.
+     */
+    public static final int BACKLOG = 1024;
+
     /** A task takes about ten microseconds, so these threads serve tens of thousands of connections per second. */
     private static final int CONNECTION_THREADS = 4;
 
@@ -36,6 +42,7 @@ public final class ReadyConnector extends ServerConnector {
 
     public ReadyConnector(Server server, ConnectionFactory... connections) {
         super(server, 1, 1, connections);
+        setAcceptQueueSize(BACKLOG);
     }
 
     /** Called by the constructor of the superclass. */

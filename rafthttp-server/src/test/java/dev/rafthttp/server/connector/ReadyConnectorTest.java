@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.rafthttp.fixture.FreeUrls;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -37,6 +38,24 @@ class ReadyConnectorTest {
             }
         } finally {
             server.stop();
+        }
+    }
+
+    /** More than Java's default, and fewer than the 128 that some systems allow. */
+    @Test
+    void shouldLetAHundredConnectionsWaitWhenNoneIsAccepted() throws Exception {
+        try (ReadyConnector connector = new ReadyConnector(new Server(), new HttpConnectionFactory())) {
+            connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());
+            connector.open();
+            InetSocketAddress address = new InetSocketAddress(connector.getHost(), connector.getLocalPort());
+
+            for (int i = 0; i < 100; i++) {
+                try (Socket socket = new Socket()) {
+                    assertThatCode(() -> socket.connect(address, 20_000))
+                            .as("connection %s", i)
+                            .doesNotThrowAnyException();
+                }
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.http;
 
+import dev.rafthttp.server.connector.ReadyConnector;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;
@@ -50,6 +51,7 @@ final class UnixListener implements ApiServer.Listener {
     UnixListener(Server jetty, Path socket, HttpConnectionFactory connections) {
         this.socket = socket.toAbsolutePath();
         connector = new UnixDomainServerConnector(jetty, 1, 1, connections);
+        connector.setAcceptQueueSize(ReadyConnector.BACKLOG);
         jetty.addConnector(connector);
     }
 
