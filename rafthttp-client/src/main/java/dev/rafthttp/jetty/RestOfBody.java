@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ObjLongConsumer;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
@@ -25,6 +26,11 @@ import org.eclipse.jetty.util.thread.Scheduler;
 public final class RestOfBody implements ContentReader.Sink {
     /** nginx continues to read for the same time, its {@code lingering_time}. */
     private static final long LINGER_MILLIS = 30_000;
+
+    /** With the pause, about what a link of 1 Gbit/s brings. */
+    static final int PORTION_BYTES = 1 << 20;
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Closeable connection;
     private final Callback exchange;
@@ -75,12 +81,54 @@ public final class RestOfBody implements ContentReader.Sink {
     }
 
     /**
-     * Reads a body that has no reader, for at most 30 seconds, and then ends the exchange. Call after the answer was
+     * Reads a body {@linkplain #readSlowly slowly}, for at most 30 seconds, and then ends the exchange. Call after the answer was
      * written.
      */
     public static void discard(
             Content.Source body, Closeable connection, Executor executor, Scheduler scheduler, Callback exchange) {
-        new ContentReader(body, executor, limited(connection, scheduler, exchange)).start();
+        limited(connection, scheduler, exchange)
+                .readSlowly(body, executor, (task, nanos) -> scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS));
+    }
+
+    /**
+     * Reads a body that has no reader, with pauses. A sender that never stops would otherwise get a whole core.
+     *
+     * @param timer runs a task after so many nanoseconds
+     */
+    public void readSlowly(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
+        new Portions(body, executor, timer).reader.start();
+    }
+
+    private final class Portions implements ContentReader.Sink {
+        private final ContentReader reader;
+        private final ObjLongConsumer<Runnable> pauses;
+        private long sincePause;
+
+        Portions(Content.Source body, Executor executor, ObjLongConsumer<Runnable> pauses) {
+            this.reader = new ContentReader(body, executor, this);
+            this.pauses = pauses;
+        }
+
+        @Override
+        public boolean bytes(ByteBuffer arrived) throws IOException {
+            if (sincePause >= PORTION_BYTES) {
+                sincePause = 0;
+                pauses.accept(reader::resume, PAUSE_NANOS);
+                return false;
+            }
+            sincePause += ContentReader.CHUNK_BYTES + arrived.remaining();
+            return RestOfBody.this.bytes(arrived);
+        }
+
+        @Override
+        public void end() {
+            RestOfBody.this.end();
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            RestOfBody.this.failed(cause);
+        }
     }
 
     /** Does what the constructor does, and gives up after 30 seconds. */

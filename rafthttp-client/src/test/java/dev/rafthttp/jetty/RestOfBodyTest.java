@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpFields;
@@ -17,6 +19,8 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RestOfBodyTest {
     private final Scheduler scheduler = new ScheduledExecutorScheduler("test", true);
@@ -90,5 +94,24 @@ class RestOfBodyTest {
 
         assertThat(exchange.get(20, TimeUnit.SECONDS)).isNull();
         assertThat(closed).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 64 << 10})
+    void shouldPauseAfterAPortionWhenTheSenderGoesOn(int chunkBytes) {
+        List<Runnable> afterPause = new ArrayList<>();
+        int chunksPerPortion = RestOfBody.PORTION_BYTES / (ContentReader.CHUNK_BYTES + chunkBytes);
+        try (AsyncContent body = new AsyncContent()) {
+            new RestOfBody(connection, exchange).readSlowly(body, Runnable::run, (task, nanos) -> afterPause.add(task));
+            for (int i = 0; i < chunksPerPortion * 3 / 2; i++) {
+                body.write(false, ByteBuffer.allocate(chunkBytes), Callback.NOOP);
+            }
+        }
+        assertThat(exchange.isDone()).isFalse();
+
+        afterPause.remove(0).run();
+
+        assertThat(exchange).isCompleted();
+        assertThat(afterPause).isEmpty();
     }
 }

@@ -21,6 +21,9 @@ final class RefusedBody {
     /** Go's server waits for the same time, its {@code rstAvoidanceDelay}. */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** A body of this length may end in that time, if it is read at full speed. A stream never does. */
+    private static final long READABLE_BYTES = 256 << 20;
+
     private RefusedBody() {}
 
     /**
@@ -34,7 +37,12 @@ final class RefusedBody {
             return;
         }
         RestOfBody rest = linger(Exchanges.open(request), Exchanges.metaData(request), environment.scheduler());
-        new ContentReader(Exchanges.body(request), environment.executor(), rest).start();
+        long length = request.getContentLengthLong();
+        if (length >= 0 && length <= READABLE_BYTES) {
+            new ContentReader(Exchanges.body(request), environment.executor(), rest).start();
+        } else {
+            rest.readSlowly(Exchanges.body(request), environment.executor(), environment.scheduler()::schedule);
+        }
     }
 
     /** Makes a sink for the rest of a body that is being read already. Call after the refusal was flushed. */
