@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * a copy. An idle body holds no buffer.
  *
  * <p>A body that never pauses would hold the selector's thread, which other connections need. After {@link #TURN_BYTES}
- * in a row a thread of the executor therefore continues, until there is nothing to read.
+ * in a row a thread of the executor therefore continues, until there is nothing to read. It also takes the last bytes
+ * of a larger message, with which all of it is parsed.
  *
  * <p>One thread at a time reads. Any thread may call {@link #resume}.
  */
@@ -61,6 +62,11 @@ public final class ContentReader {
          * @throws Exception to end the reading; {@link #failed} is then called with the exception
          */
         boolean bytes(ByteBuffer arrived) throws Exception;
+
+        /** How many bytes of earlier calls it would parse if it got so many now. */
+        default int dueBytes(int arriving) {
+            return 0;
+        }
 
         /** The body is complete. The last call, unless it throws. */
         void end();
@@ -143,6 +149,9 @@ public final class ContentReader {
                 if (Content.Chunk.isFailure(chunk)) {
                     fail(chunk.getFailure());
                     return;
+                }
+                if (sink.dueBytes(chunk.remaining()) > turnBytes) {
+                    break;
                 }
                 turn -= CHUNK_BYTES + chunk.remaining();
                 if (!sink.bytes(chunk.getByteBuffer())) {

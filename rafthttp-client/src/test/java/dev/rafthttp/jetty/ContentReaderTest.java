@@ -19,6 +19,8 @@ import org.eclipse.jetty.util.thread.Invocable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which thread reads how much, and what happens with bytes that the sink does not take. */
 @Timeout(60)
@@ -73,6 +75,7 @@ class ContentReaderTest {
         private final List<Integer> pieces = new ArrayList<>();
         private final List<Throwable> failures = new ArrayList<>();
         private int ends;
+        private int due;
         private volatile boolean isFull;
         private Runnable whileTaking = () -> {};
 
@@ -85,6 +88,11 @@ class ContentReaderTest {
             pieces.add(bytes.remaining());
             bytes.position(bytes.limit());
             return true;
+        }
+
+        @Override
+        public int dueBytes(int arriving) {
+            return due;
         }
 
         @Override
@@ -175,6 +183,22 @@ class ContentReaderTest {
         pool.runNext();
 
         assertThat(taken.pieces).hasSize(1_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage(boolean isAnswer) {
+        (isAnswer ? ContentReader.ofAnswer(source, pool, taken) : reader).start();
+        taken.due = ContentReader.TURN_BYTES + 1;
+        source.add(1, false);
+
+        source.arrive();
+        assertThat(taken.pieces).isEmpty();
+        pool.runNext();
+
+        assertThat(taken.pieces).containsExactly(1);
+        assertThat(source.held).hasValue(0);
+        assertThat(source.demand).isNotNull();
     }
 
     @Test

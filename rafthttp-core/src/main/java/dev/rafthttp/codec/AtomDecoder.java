@@ -54,6 +54,7 @@ abstract class AtomDecoder implements FrameDecoder {
     private long partial;
     private int collected;
     private byte[] body = NONE;
+    private int missingOfBody;
     private int largestBody = FIRST_BYTES;
 
     // The input of the current call. Empty between calls, so that the caller's buffer can be reused or collected.
@@ -101,6 +102,11 @@ abstract class AtomDecoder implements FrameDecoder {
     @Override
     public final long offset() {
         return offset + at - start;
+    }
+
+    @Override
+    public final int dueBytes(int arriving) {
+        return missingOfBody > 0 && arriving >= missingOfBody ? collected : 0;
     }
 
     /** Whether only a part of the current atom has arrived. */
@@ -202,6 +208,7 @@ abstract class AtomDecoder implements FrameDecoder {
         in.get(at, body, collected, available);
         at += available;
         collected = needed;
+        missingOfBody = length - needed;
     }
 
     /**

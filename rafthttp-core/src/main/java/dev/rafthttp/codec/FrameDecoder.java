@@ -27,6 +27,14 @@ public interface FrameDecoder extends AutoCloseable {
      */
     void decode(ByteBuffer in, FrameSink out);
 
+    /**
+     * How many bytes of earlier calls the next call would parse. A message is parsed when its last byte arrives, so one byte
+     * can bring the work of megabytes.
+     *
+     * @param arriving the size of the next call's input
+     */
+    int dueBytes(int arriving);
+
     /** Whether the stream may end here, because the last byte was the end of a frame. */
     boolean isAtFrameBoundary();
 

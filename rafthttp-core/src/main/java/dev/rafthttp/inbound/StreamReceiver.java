@@ -169,6 +169,11 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return true;
     }
 
+    /** As {@link FrameDecoder#dueBytes}, for the next call of {@link #receive}. Called by the reading thread. */
+    public int dueBytes(int arriving) {
+        return decoder.dueBytes(arriving);
+    }
+
     private void decode(ByteBuffer in) {
         try {
             decoder.decode(in, this);

@@ -106,6 +106,11 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     @Override
+    public int dueBytes(int arriving) {
+        return receiver.dueBytes(arriving);
+    }
+
+    @Override
     public void end() {
         try {
             receiver.end();

@@ -7,6 +7,7 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,10 +23,18 @@ public final class RequestBody implements Runnable {
     private final Sink sink;
     private final Runnable available;
 
+    /** What the selector's thread has read, and left to a thread of the pool. */
+    private Content.@Nullable Chunk left;
+
     /** Takes the body. */
     public interface Sink {
         /** Takes the bytes that have arrived. Must not keep the buffer. Returns false to get no further bytes. */
         boolean bytes(ByteBuffer arrived);
+
+        /** How many bytes of earlier calls it would parse if it got so many now. */
+        default int dueBytes(int arriving) {
+            return 0;
+        }
 
         /** The body is complete. The last call. */
         void end();
@@ -57,6 +66,10 @@ public final class RequestBody implements Runnable {
         try {
             readChunks(turnBytes);
         } catch (RuntimeException | Error e) {
+            if (left != null) {
+                left.release();
+                left = null;
+            }
             // Jetty would only log it, and leave the request open.
             sink.failed(e);
             if (e instanceof RuntimeException) {
@@ -68,12 +81,9 @@ public final class RequestBody implements Runnable {
 
     private void readChunks(long turnBytes) {
         long turn = turnBytes;
-        while (true) {
-            if (turn <= 0) {
-                Handover.give(this, request.getComponents().getExecutor());
-                return;
-            }
-            Content.Chunk chunk = request.read();
+        while (turn > 0) {
+            Content.Chunk chunk = left == null ? request.read() : left;
+            left = null;
             if (chunk == null) {
                 request.demand(available);
                 return;
@@ -87,6 +97,10 @@ public final class RequestBody implements Runnable {
                 // An idle timeout, which is ignored here.
                 continue;
             }
+            if (sink.dueBytes(chunk.remaining()) > turnBytes) {
+                left = chunk;
+                break;
+            }
             boolean isLast = chunk.isLast();
             if (!take(chunk)) {
                 return;
@@ -96,6 +110,7 @@ public final class RequestBody implements Runnable {
                 return;
             }
         }
+        Handover.give(this, request.getComponents().getExecutor());
     }
 
     private boolean take(Content.Chunk chunk) {

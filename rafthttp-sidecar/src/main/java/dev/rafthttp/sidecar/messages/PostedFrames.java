@@ -104,6 +104,11 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
     }
 
     @Override
+    public int dueBytes(int arriving) {
+        return decoder.dueBytes(arriving);
+    }
+
+    @Override
     public void end() {
         if (decoder.isAtFrameBoundary()) {
             decoder.close();

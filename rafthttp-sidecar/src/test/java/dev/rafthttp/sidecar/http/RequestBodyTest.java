@@ -25,6 +25,12 @@ class RequestBodyTest {
 
     private static final class Counted implements RequestBody.Sink {
         private int pieces;
+        private int due;
+
+        @Override
+        public int dueBytes(int arriving) {
+            return due;
+        }
 
         @Override
         public boolean bytes(ByteBuffer some) {
@@ -69,5 +75,19 @@ class RequestBodyTest {
         pool.runNext();
 
         assertThat(counted.pieces).isEqualTo(1_000);
+    }
+
+    @Test
+    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage() {
+        new RequestBody(Doing.as(Request.class, this::answer), counted).run();
+        counted.due = 1 << 20;
+        arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
+
+        demands.remove().run();
+
+        assertThat(counted.pieces).isZero();
+        pool.runNext();
+        assertThat(counted.pieces).isOne();
+        assertThat(demands).hasSize(1);
     }
 }
