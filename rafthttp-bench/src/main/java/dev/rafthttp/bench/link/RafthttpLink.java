@@ -56,23 +56,29 @@ public final class RafthttpLink implements Link {
         return link;
     }
 
-    /** Makes the sender and each receiver peers, and returns when all streams to the receivers are attached. */
+    /**
+     * Makes the sender and each receiver peers, and returns when all streams are attached. One receiver joins after the other:
+     * hundreds of members that dial at once, with code that is not compiled yet, need more than one small machine has.
+     */
     public void connect() {
         for (int i = 0; i < receivers.size(); i++) {
             JettyRaftTransport receiver = receivers.get(i);
-            sender.addPeer(new MemberId(RECEIVER.value() + i), receiver.urls());
+            MemberId id = new MemberId(RECEIVER.value() + i);
+            sender.addPeer(id, receiver.urls());
             receiver.addPeer(SENDER, sender.urls());
-        }
-        while (attachedLanes() < (long) LANES * receivers.size()) {
-            LockSupport.parkNanos(1_000_000);
+            while (!isAttached(sender, id) || !isAttached(receiver, SENDER)) {
+                LockSupport.parkNanos(1_000_000);
+            }
         }
     }
 
-    private long attachedLanes() {
-        return sender.status().peers().stream()
-                .flatMap(peer -> peer.lanes().values().stream())
-                .filter(lane -> lane.attached())
-                .count();
+    private static boolean isAttached(JettyRaftTransport transport, MemberId peer) {
+        return transport.status().peers().stream()
+                        .filter(each -> each.id().equals(peer))
+                        .flatMap(each -> each.lanes().values().stream())
+                        .filter(lane -> lane.attached())
+                        .count()
+                == LANES;
     }
 
     private static JettyRaftTransport open(
