@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
 public final class FewThreads implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(FewThreads.class);
 
+    /** Threads that keep taking tasks mostly lack a processor, and more of them do not help. So they get this many looks. */
+    private static final int LOOKS_WHILE_TASKS_BEGIN = 8;
+
     private final Executor executor;
     private final int threads;
     private final @Nullable Executor timer;
@@ -34,6 +37,9 @@ public final class FewThreads implements Executor {
 
     private long begunTasks;
     private boolean isTimed;
+
+    /** At how many looks in a row tasks had waited since the look before. */
+    private int looksBehind;
 
     /**
      * For tasks that do not block.
@@ -53,11 +59,11 @@ public final class FewThreads implements Executor {
     }
 
     /**
-     * For tasks of which some block. If a task waits too long, twice as many threads replace the busy ones;
-     * docs/adr/0036.
+     * For tasks of which some block. If no task begins for some time although tasks wait, twice as many threads replace the
+     * busy ones; docs/adr/0036.
      *
      * @param threads how many tasks run at the same time as long as none waits too long, 1 or more
-     * @param timer runs what it is given after the time that a task may wait, and never on the caller's thread
+     * @param timer runs what it is given after the time in which a task must begin, and never on the caller's thread
      */
     public static FewThreads growing(Executor executor, int threads, Executor timer) {
         return new FewThreads(executor, threads, timer);
@@ -96,9 +102,10 @@ public final class FewThreads implements Executor {
     /** Makes sure that the timer runs while tasks wait. */
     private synchronized void time() {
         if (timer != null && !isTimed && !waiting.isEmpty()) {
-            long due = begunTasks + waiting.size();
+            long begun = begunTasks;
+            long due = begun + waiting.size();
             try {
-                timer.execute(() -> replacements(due).forEach(this::start));
+                timer.execute(() -> replacements(begun, due).forEach(this::start));
                 isTimed = true;
             } catch (RejectedExecutionException | OutOfMemoryError e) {
                 // The task is queued and will run, so its caller must not get an error. The next task tries again.
@@ -107,13 +114,22 @@ public final class FewThreads implements Executor {
         }
     }
 
-    /** New workers, unless the tasks that are due have begun, or the executor has no threads even for the last ones. */
-    private synchronized List<Worker> replacements(long dueTasks) {
+    /**
+     * Looks at the tasks that waited when the timer was set. Returns new workers if these tasks need them, unless the executor has
+     * no threads even for the last ones.
+     *
+     * @param begunBefore how many tasks had begun then
+     * @param dueTasks the same with those that waited
+     */
+    private synchronized List<Worker> replacements(long begunBefore, long dueTasks) {
         isTimed = false;
         time();
-        if (begunTasks >= dueTasks || workers.stream().anyMatch(worker -> !worker.hasBegun)) {
+        looksBehind = begunTasks < dueTasks ? looksBehind + 1 : 0;
+        boolean areTooFew = begunTasks == begunBefore || looksBehind >= LOOKS_WHILE_TASKS_BEGIN;
+        if (!areTooFew || workers.stream().anyMatch(worker -> !worker.hasBegun)) {
             return List.of();
         }
+        looksBehind = 0;
         int count = Math.min(waiting.size(), Math.max(threads, 2 * workers.size()));
         List<Worker> next = Stream.generate(Worker::new).limit(count).toList();
         workers.clear();

@@ -115,9 +115,15 @@ class FewThreadsTest {
 
     private final FewThreads growing = FewThreads.growing(threads::add, 1, timer::add);
 
-    /** Runs a task that lasts until the timer has run, with more tasks behind it. */
+    /** The first look sees that the present task has begun, the second that no other has. */
+    private void lookTwice() {
+        timer.remove(0).run();
+        timer.remove(0).run();
+    }
+
+    /** Runs a task that lasts for two looks, with more tasks behind it. */
     private void blockBefore(int tasks) {
-        growing.execute(() -> timer.remove(0).run());
+        growing.execute(this::lookTwice);
         for (int i = 0; i < tasks; i++) {
             growing.execute(() -> done.add("behind"));
         }
@@ -135,9 +141,24 @@ class FewThreadsTest {
     }
 
     @Test
+    void shouldReplaceAThreadOnlyAfterManyLooksWhenItKeepsTakingTasks() {
+        List<Integer> threadsAskedFor = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            growing.execute(() -> {
+                timer.remove(0).run();
+                threadsAskedFor.add(threads.size());
+            });
+        }
+
+        threads.remove(0).run();
+
+        assertThat(threadsAskedFor).containsExactly(0, 0, 0, 0, 0, 0, 0, 2);
+    }
+
+    @Test
     void shouldNotCountAThreadThatStillBlocksWhenItHasBeenReplaced() {
         growing.execute(() -> {
-            timer.remove(0).run();
+            lookTwice();
             threads.remove(0).run();
             growing.execute(() -> done.add("later"));
             threads.remove(0).run();

@@ -55,7 +55,7 @@ public final class Visitors implements Connection.Listener {
     /** A slow head is noticed up to this much later than allowed. */
     private static final long TICK_MILLIS = 500;
 
-    /** After this time, or twice as much, a request that waits for one of a few threads gets another one. */
+    /** If no waiting request gets one of the few threads for this time, or twice as much, there are more threads. */
     private static final long THREAD_WAIT_MILLIS = 25;
 
     private final AccessLimits limits;
