@@ -71,6 +71,18 @@ public final class InboundStreams {
         }
     }
 
+    /** For how many nanoseconds the streams need no {@link #tick}; 0 or less if they do. */
+    public long restNanos(long nowNanos) {
+        long rest = Long.MAX_VALUE;
+        for (Inbound inbound : lanes.values()) {
+            StreamReceiver receiver = inbound.open.get();
+            if (receiver != null) {
+                rest = Math.min(rest, receiver.restNanos(nowNanos));
+            }
+        }
+        return rest;
+    }
+
     @Override
     public String toString() {
         return "streams from the peer: "

@@ -237,6 +237,11 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
+    /** For how long the stream cannot reach the last third of the silence that it may have. */
+    long restNanos(long nowNanos) {
+        return maxSilenceNanos / 3 * 2 - (receiving ? 0 : nowNanos - waitingSinceNanos);
+    }
+
     /**
      * Tells the ledger that the stream is open, if its first byte has not done so. Called by the thread that will read.
      */

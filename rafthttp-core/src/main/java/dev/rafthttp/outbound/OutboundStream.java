@@ -197,21 +197,27 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     /** Why the other end counts as dead now; empty if it does not. */
     Optional<Throwable> deathBy(long now) {
+        long silence = silenceAt(now);
+        if (silence < timeoutNanos) {
+            return Optional.empty();
+        }
+        String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
+        return Optional.of(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
+    }
+
+    /** For how long no link heartbeat is due, and the other end cannot reach the last third of its timeout. */
+    long restNanos(long now) {
+        return Math.min(heartbeatNanos - (now - lastHeartbeatNanos), timeoutNanos / 3 * 2 - silenceAt(now));
+    }
+
+    /** For how long the other end has given no sign of life. */
+    private long silenceAt(long now) {
         if (acknowledged) {
-            long silence = now - lastAcknowledgementNanos;
-            return silence < timeoutNanos
-                    ? Optional.empty()
-                    : Optional.of(
-                            new PeerUnreachableException("no acknowledgement for " + silence / 1_000_000 + " ms"));
+            return now - lastAcknowledgementNanos;
         }
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
         // complete. The state is read before the start time, so that the time is never that of an earlier write.
-        boolean isWriting = write.get() == Write.UNDER_WAY;
-        long stalled = now - writeStartNanos;
-        return !isWriting || stalled < timeoutNanos
-                ? Optional.empty()
-                : Optional.of(
-                        new PeerUnreachableException("a write has been under way for " + stalled / 1_000_000 + " ms"));
+        return write.get() == Write.UNDER_WAY ? now - writeStartNanos : 0;
     }
 
     // Ending properly.

@@ -228,10 +228,22 @@ public final class StreamWriter extends LaneDrain {
         }
     }
 
+    /** For how many nanoseconds after a {@link #tick} the lane needs no other; 0 or less if it does. Called by the thread that ticks. */
+    public long restNanos(long nowNanos) {
+        Attachment attached = current;
+        if (attached == null) {
+            return awaitsPeersDial() ? 0 : Long.MAX_VALUE;
+        }
+        return heartbeatDue || queue.messages() > 0 ? 0 : attached.stream.restNanos(nowNanos);
+    }
+
     private boolean isPeersDialOverdue() {
-        return unattached == Phase.DETACHED
-                && phase == Phase.CONNECTING
+        return awaitsPeersDial()
                 && clock.nanoTime() - endedNanos >= config.dialTimeout().toNanos();
+    }
+
+    private boolean awaitsPeersDial() {
+        return unattached == Phase.DETACHED && phase == Phase.CONNECTING;
     }
 
     /** The lane at this moment. */

@@ -38,7 +38,6 @@ import dev.rafthttp.queue.SendQueue;
 import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.runtime.Scheduler.Cancellable;
 import dev.rafthttp.snapshot.SnapshotDelivery;
 import dev.rafthttp.snapshot.SnapshotReceipt;
 import java.net.URI;
@@ -72,7 +71,7 @@ public final class Peer {
      */
     public static final int MAX_SNAPSHOTS = 8;
 
-    /** Ticks per link heartbeat interval. This decides how late a heartbeat may be, or the end of a silent stream. */
+    /** The most ticks per link heartbeat interval. This decides how late a heartbeat may be, or the end of a silent stream. */
     private static final int TICKS_A_HEARTBEAT = 5;
 
     /** A stream that has been silent for so many link heartbeats may belong to a process that has ended. */
@@ -91,8 +90,8 @@ public final class Peer {
     private final InboundStreams inbound = new InboundStreams();
     private final Contest contest;
     private final MemoryBudget received;
+    private final Ticker ticker;
 
-    private volatile Cancellable ticks = Cancellable.NONE;
     private volatile boolean paused;
     private volatile boolean closed;
 
@@ -125,6 +124,10 @@ public final class Peer {
         this.message = writer(StreamType.MESSAGE, new SendQueue(config.queueMessages(), config.queueBytes(), true));
         this.pipeline = new Pipeline(config, environment.scheduler(), poster, this.urls, ledger);
         this.contest = new Contest(environment.scheduler(), this::hasStream, this::isAlive);
+        long interval = config.linkHeartbeatInterval().toNanos();
+        // A stream of etcd's dialect that opens during a pause must have its first tick in time, too.
+        long longestPause = Math.min(interval, config.readTimeout().toNanos() / TICKS_A_HEARTBEAT);
+        this.ticker = new Ticker(environment.scheduler(), interval / TICKS_A_HEARTBEAT, longestPause, this::tick);
     }
 
     private StreamWriter writer(StreamType type, SendQueue queue) {
@@ -136,23 +139,17 @@ public final class Peer {
     /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
     public void start() {
         ledger.started(this::status);
-        long period = environment.config().linkHeartbeatInterval().toNanos() / TICKS_A_HEARTBEAT;
-        TickLateness lateness = new TickLateness(environment.scheduler().nanoTime(), period);
-        ticks = environment.scheduler().repeat(() -> tick(lateness), period, period);
-        if (closed) {
-            ticks.cancel();
-        }
+        ticker.start();
     }
 
-    private void tick(TickLateness lateness) {
-        long now = environment.scheduler().nanoTime();
-        boolean mayCut = lateness.mayCut(now);
+    private long tick(long nowNanos, boolean mayCut) {
         msgApp.tick(mayCut);
         message.tick(mayCut);
         ledger.judge();
         if (mayCut) {
-            inbound.tick(now);
+            inbound.tick(nowNanos);
         }
+        return Math.min(inbound.restNanos(nowNanos), Math.min(msgApp.restNanos(nowNanos), message.restNanos(nowNanos)));
     }
 
     /**
@@ -441,7 +438,7 @@ public final class Peer {
     /** Closes all streams in both directions, and drops the messages that are queued. */
     public void close() {
         closed = true;
-        ticks.cancel();
+        ticker.close();
         ledger.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(DropReason.CLOSED, cause);

@@ -21,8 +21,11 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A peer from start to close, and its status. */
 class PeerLifeTest {
@@ -61,6 +64,53 @@ class PeerLifeTest {
                 .hasMessageEndingWith(" ms");
         assertThat(bench.raft.unreachable()).containsExactly(ID);
         assertThat(bench.peer.activeSince()).isEmpty();
+    }
+
+    @Test
+    void shouldWakeOnlyForLinkHeartbeatsWhenAtRest() {
+        bench.peer.start();
+        bench.rest();
+        OutboundStream first = bench.attach(StreamType.MSGAPP, msgApp);
+        OutboundStream second = bench.attach(StreamType.MESSAGE, message);
+
+        for (int i = 0; i < 100; i++) {
+            bench.surroundings.scheduler.advance(Duration.ofMillis(100));
+            first.acknowledged(0);
+            second.acknowledged(0);
+        }
+
+        assertThat(msgApp.writes()).hasSizeBetween(19, 20);
+        assertThat(bench.surroundings.scheduler.runs()).isLessThanOrEqualTo(22);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 99, 250, 499, 601, 850})
+    void shouldCutWithinATickOfTheTimeoutWheneverTheLastAcknowledgementCame(int millis) {
+        bench.peer.start();
+        OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
+        bench.surroundings.scheduler.advance(Duration.ofMillis(millis));
+        stream.acknowledged(0);
+
+        bench.surroundings.scheduler.advance(Duration.ofMillis(1499));
+        assertThat(message.closeCalls()).isZero();
+        bench.surroundings.scheduler.advance(Duration.ofMillis(101));
+
+        assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for 15");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 101, 250, 499, 601, 850})
+    void shouldCutWithinATickOfTheTimeoutWheneverASilentStreamOpened(int millis) {
+        List<Throwable> closed = new ArrayList<>();
+        bench.peer.start();
+        bench.surroundings.scheduler.advance(Duration.ofMillis(millis));
+        bench.accept(StreamType.MESSAGE, closed::add);
+
+        bench.surroundings.scheduler.advance(PeerBench.MAX_SILENCE.minusMillis(1));
+        assertThat(closed).isEmpty();
+        bench.surroundings.scheduler.advance(Duration.ofMillis(101));
+
+        assertThat(closed).singleElement().asString().contains("no byte for 30");
     }
 
     @Test
