@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import org.eclipse.jetty.client.HttpClient;
 
 /** A peer, together with everything that dials it: its streams, posts, snapshots and prober. */
@@ -22,6 +23,7 @@ final class PeerConnections {
 
     PeerConnections(
             PeerEnvironment environment,
+            Executor redials,
             HttpClient http,
             RequestHeaders headers,
             MemberId id,
@@ -32,8 +34,10 @@ final class PeerConnections {
         dialers = remote
                 ? Map.of()
                 : Map.of(
-                        StreamType.MSGAPP, new StreamDialer(environment, http, headers, peer, StreamType.MSGAPP),
-                        StreamType.MESSAGE, new StreamDialer(environment, http, headers, peer, StreamType.MESSAGE));
+                        StreamType.MSGAPP,
+                                new StreamDialer(environment, redials, http, headers, peer, StreamType.MSGAPP),
+                        StreamType.MESSAGE,
+                                new StreamDialer(environment, redials, http, headers, peer, StreamType.MESSAGE));
         served = dialers.entrySet().stream()
                 .map(lane -> new ServedStreamRenewal(peer, lane.getKey(), lane.getValue()))
                 .toList();

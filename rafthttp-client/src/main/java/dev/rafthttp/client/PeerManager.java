@@ -13,6 +13,7 @@ import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.jetty.TransportRuntime;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,9 @@ import org.slf4j.LoggerFactory;
 public class PeerManager implements RaftTransport {
     private static final Logger LOG = LoggerFactory.getLogger(PeerManager.class);
 
+    /** A dial does not block. Without this bound, hundreds of peers that are away would take a thread each. */
+    private static final int REDIAL_THREADS = 2;
+
     private final TransportRuntime runtime;
 
     /** Whether this manager starts and closes the runtime. */
@@ -61,6 +66,7 @@ public class PeerManager implements RaftTransport {
     private final PeerEnvironment environment;
     private final TransportConfig config;
     private final PeerHttpClient http;
+    private final Executor redials;
     private final RequestHeaders headers;
     private final LogLimiter unknownPeerLog;
     private final Registry registry = new Registry();
@@ -117,6 +123,7 @@ public class PeerManager implements RaftTransport {
         environment = runtime.environment();
         config = environment.config();
         http = new PeerHttpClient(config, runtime.threads(), runtime.tls());
+        redials = new FewThreads(environment.executor(), REDIAL_THREADS);
         headers = new RequestHeaders(environment, UUID.randomUUID());
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
         streams = new PeerStreams(environment, this);
@@ -246,7 +253,8 @@ public class PeerManager implements RaftTransport {
         }
         PeerUrls.check(urls);
         if (!isKept(id, remote)) {
-            PeerConnections added = new PeerConnections(environment, http.jetty(), headers, id, urls, dialect, remote);
+            PeerConnections added =
+                    new PeerConnections(environment, redials, http.jetty(), headers, id, urls, dialect, remote);
             begin(added, insert(added));
         }
     }
@@ -430,7 +438,7 @@ public class PeerManager implements RaftTransport {
 
     private void addIntroduced(MemberId id, List<URI> urls) {
         PeerConnections added =
-                new PeerConnections(environment, http.jetty(), headers, id, urls, config.peerDialect(), true);
+                new PeerConnections(environment, redials, http.jetty(), headers, id, urls, config.peerDialect(), true);
         Inserted inserted;
         synchronized (this) {
             if (!mayIntroduceItself(id)) {

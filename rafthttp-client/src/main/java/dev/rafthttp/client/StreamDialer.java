@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -77,6 +78,7 @@ final class StreamDialer implements DialledStream.Listener {
     private static final Pattern MILLIS = Pattern.compile("\\d+ ms");
 
     private final PeerEnvironment environment;
+    private final Executor redials;
     private final HttpClient http;
     private final RequestHeaders headers;
     private final Peer peer;
@@ -118,8 +120,16 @@ final class StreamDialer implements DialledStream.Listener {
 
     private long dialledAtNanos;
 
-    StreamDialer(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer, StreamType type) {
+    /** @param redials runs each dial that follows a pause */
+    StreamDialer(
+            PeerEnvironment environment,
+            Executor redials,
+            HttpClient http,
+            RequestHeaders headers,
+            Peer peer,
+            StreamType type) {
         this.environment = environment;
+        this.redials = redials;
         this.http = http;
         this.headers = headers;
         this.peer = peer;
@@ -153,7 +163,7 @@ final class StreamDialer implements DialledStream.Listener {
     /** Without this, one dial that could not be scheduled, for lack of memory, would leave the lane closed for good. */
     private void dialIfOverdue() {
         if (!busy.get() && environment.scheduler().nanoTime() - redialAtNanos >= OVERDUE_NANOS) {
-            environment.executor().execute(this::dial);
+            redials.execute(this::dial);
         }
     }
 
@@ -281,7 +291,7 @@ final class StreamDialer implements DialledStream.Listener {
         if (!byItself) {
             dialIfIdle();
         } else if (!closed) {
-            environment.scheduler().schedule(() -> environment.executor().execute(this::dial), redialNanos);
+            environment.scheduler().schedule(() -> redials.execute(this::dial), redialNanos);
         }
     }
 

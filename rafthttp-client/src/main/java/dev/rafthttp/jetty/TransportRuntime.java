@@ -34,6 +34,9 @@ public final class TransportRuntime implements AutoCloseable {
     /** How long an idle thread is kept after a burst, or after a callback that blocks. */
     private static final int IDLE_THREAD_MILLIS = 1_000;
 
+    /** Jetty's own idle timeout. */
+    private static final int KEPT_THREAD_MILLIS = 60_000;
+
     private final TransportConfig config;
     private final QueuedThreadPool threads;
     private final TransportThreads executor;
@@ -74,9 +77,16 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     private static QueuedThreadPool threads(String name) {
-        QueuedThreadPool threads = new QueuedThreadPool();
+        QueuedThreadPool threads = new QueuedThreadPool() {
+            // Each idle thread wakes after this time, to see whether it may end. While none may, that is a waste.
+            @Override
+            public int getIdleTimeout() {
+                return getThreads() > getMinThreads() ? IDLE_THREAD_MILLIS : KEPT_THREAD_MILLIS;
+            }
+        };
         threads.setName(name);
         threads.setDaemon(true);
+        // For the reserved threads.
         threads.setIdleTimeout(IDLE_THREAD_MILLIS);
         threads.setMaxEvictCount(threads.getMaxThreads());
         return threads;

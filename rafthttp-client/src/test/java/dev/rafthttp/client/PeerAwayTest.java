@@ -38,6 +38,7 @@ class PeerAwayTest {
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             PeerConnections peer = new PeerConnections(
                     environment,
+                    environment.executor(),
                     http,
                     new RequestHeaders(environment, UUID.randomUUID()),
                     new MemberId(TestMessages.REMOTE),

@@ -91,6 +91,7 @@ class PeerTableTest {
     private PeerConnections connections(long id) {
         return new PeerConnections(
                 environment,
+                Runnable::run,
                 new PeerHttpClient(config, Runnable::run, Optional.empty()).jetty(),
                 new RequestHeaders(environment, new UUID(1, 2)),
                 new MemberId(id),

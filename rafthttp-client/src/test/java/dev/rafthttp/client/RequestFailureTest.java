@@ -114,7 +114,13 @@ class RequestFailureTest {
     @Test
     void shouldDialAgainWhenThereWasNoMemoryToScheduleThat() {
         RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
-        new StreamDialer(environment, throwing(new OutOfMemoryError("full")), headers, peer, StreamType.MESSAGE)
+        new StreamDialer(
+                        environment,
+                        environment.executor(),
+                        throwing(new OutOfMemoryError("full")),
+                        headers,
+                        peer,
+                        StreamType.MESSAGE)
                 .start();
         surroundings.scheduler.advance(Duration.ofSeconds(1));
         surroundings.scheduler.setHeapFull(true);

@@ -1,9 +1,11 @@
 package dev.rafthttp.client.connector;
 
+import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.jetty.ReadyEndPoint;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.SelfConnection;
 import dev.rafthttp.tls.MemberBinding;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -40,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * that moment: the socket is queued for a selector that has ended, and stays open until the garbage collector finds it.
  */
 final class PeerConnector extends ClientConnector {
+    /** They prepare new connections, and clean up after closed ones. Jetty would start a thread for each of hundreds. */
+    private static final int CONNECTION_THREADS = 2;
+
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
     private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
 
@@ -169,7 +175,14 @@ final class PeerConnector extends ClientConnector {
 
     @Override
     protected SelectorManager newSelectorManager() {
+        Executor few = new FewThreads(getExecutor(), CONNECTION_THREADS);
         return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
+            @Override
+            protected void execute(Runnable task) {
+                // Tasks for connections can be closed. The other task is the selector, which runs until the end.
+                (task instanceof Closeable ? few : getExecutor()).execute(task);
+            }
+
             @Override
             protected boolean doFinishConnect(SelectableChannel channel) throws IOException {
                 return SelfConnection.finishConnect((SocketChannel) channel);

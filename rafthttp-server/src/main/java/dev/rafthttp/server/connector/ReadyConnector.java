@@ -9,6 +9,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
@@ -18,6 +19,7 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.Scheduler;
+import org.eclipse.jetty.util.thread.TryExecutor;
 
 /**
  * Jetty's connector with one acceptor and one selector, whose connections are {@link ReadyEndPoint}s. A few threads at a
@@ -41,19 +43,38 @@ public final class ReadyConnector extends ServerConnector {
     private final ReentrantLock accepting = new ReentrantLock();
 
     public ReadyConnector(Server server, ConnectionFactory... connections) {
-        super(server, 1, 1, connections);
+        super(server, new Threads(server.getThreadPool()), null, null, 1, 1, connections);
         setAcceptQueueSize(BACKLOG);
+    }
+
+    /** The connector's executor. When a request has ended, Jetty gives it the connection, to read the next head. */
+    private record Threads(Executor pool, Executor few) implements TryExecutor {
+        Threads(Executor pool) {
+            this(pool, new FewThreads(pool, CONNECTION_THREADS));
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            (task instanceof Connection ? few : pool).execute(task);
+        }
+
+        /** Without this, Jetty would start a thread outside of the pool for each read that fails. */
+        @Override
+        public boolean tryExecute(Runnable task) {
+            return pool instanceof TryExecutor reserved && reserved.tryExecute(task);
+        }
     }
 
     /** Called by the constructor of the superclass. */
     @Override
     protected SelectorManager newSelectorManager(Executor executor, Scheduler scheduler, int selectors) {
-        Executor few = new FewThreads(executor, CONNECTION_THREADS);
-        return new ServerConnectorManager(executor, scheduler, selectors) {
+        Executor pool = ((Threads) executor).pool();
+        Executor few = ((Threads) executor).few();
+        return new ServerConnectorManager(pool, scheduler, selectors) {
             @Override
             protected void execute(Runnable task) {
                 // Tasks for connections can be closed. The other tasks are the selectors, which run until the end.
-                (task instanceof Closeable ? few : executor).execute(task);
+                (task instanceof Closeable ? few : pool).execute(task);
             }
 
             @Override
