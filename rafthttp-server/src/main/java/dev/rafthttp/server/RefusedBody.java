@@ -9,6 +9,7 @@ import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.util.Callback;
@@ -21,9 +22,6 @@ final class RefusedBody {
     /** Go's server waits for the same time, its {@code rstAvoidanceDelay}. */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A body of this length may end in that time, if it is read at full speed. A stream never does. */
-    private static final long READABLE_BYTES = 256 << 20;
-
     private RefusedBody() {}
 
     /**
@@ -32,17 +30,25 @@ final class RefusedBody {
      */
     static void discard(HttpServletRequest request, HttpServletResponse response, PeerEnvironment environment)
             throws IOException {
+        flush(request, response, environment)
+                .ifPresent(rest -> new ContentReader(Exchanges.body(request), environment.executor(), rest).start());
+    }
+
+    /** As {@link #discard}, but reads with pauses: a stream never ends in time, however fast it is read. */
+    static void discardStream(HttpServletRequest request, HttpServletResponse response, PeerEnvironment environment)
+            throws IOException {
+        flush(request, response, environment)
+                .ifPresent(rest -> rest.readSlowly(
+                        Exchanges.body(request), environment.executor(), environment.scheduler()::schedule));
+    }
+
+    /** Flushes the refusal. Returns the sink for the rest of the body; empty if none is sent. */
+    private static Optional<RestOfBody> flush(
+            HttpServletRequest request, HttpServletResponse response, PeerEnvironment environment) throws IOException {
         response.flushBuffer();
-        if (request.getHeader("Expect") != null) {
-            return;
-        }
-        RestOfBody rest = linger(Exchanges.open(request), Exchanges.metaData(request), environment.scheduler());
-        long length = request.getContentLengthLong();
-        if (length >= 0 && length <= READABLE_BYTES) {
-            new ContentReader(Exchanges.body(request), environment.executor(), rest).start();
-        } else {
-            rest.readSlowly(Exchanges.body(request), environment.executor(), environment.scheduler()::schedule);
-        }
+        return request.getHeader("Expect") == null
+                ? Optional.of(linger(Exchanges.open(request), Exchanges.metaData(request), environment.scheduler()))
+                : Optional.empty();
     }
 
     /** Makes a sink for the rest of a body that is being read already. Call after the refusal was flushed. */

@@ -36,7 +36,6 @@ final class StreamServlet extends HttpServlet {
     StreamServlet(PeerEnvironment environment, ClusterGuard guard) {
         this.environment = environment;
         this.guard = guard;
-        // Twice per interval, so that no acknowledgement is late by a whole interval.
         // A busy stream is acknowledged at each tick. The rest of the interval is for a tick that comes late.
         this.ticker = new StreamTicker(
                 environment.scheduler(), environment.config().ackInterval().toNanos() / 5 * 4);
@@ -64,7 +63,7 @@ final class StreamServlet extends HttpServlet {
             environment.coupler().requested(peer.id(), wish.type, wish.direction, opening);
         } catch (RefusedException e) {
             guard.refuse(request, response, e);
-            RefusedBody.discard(request, response, environment);
+            RefusedBody.discardStream(request, response, environment);
         }
     }
 
