@@ -10,6 +10,7 @@ import dev.rafthttp.interop.follower.EmbeddedFollower;
 import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,8 @@ class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
      * machine: etcd waits 10 s for it since 3.5.33, 3.6.14 and 3.7.1.
      */
     private static final Pattern REJECTED = Pattern.compile("rejected connection(?!.*i/o timeout)");
+
+    private static final Pattern CUT = Pattern.compile("connection reset by peer|broken pipe|EOF");
 
     private final TestCa ca = new TestCa("ca");
 
@@ -46,13 +49,14 @@ class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
         assertDecodedWhatWasPut();
 
         EtcdMember leader = leader();
-        outlive(other(leader), leader, "follower-down");
+        EtcdMember follower = other(leader);
+        assertThat(rejected(leader)).isEmpty();
+        outlive(follower, leader, "follower-down");
 
         assertNoComplaint();
-        for (EtcdMember member : new EtcdMember[] {a, b}) {
-            assertThat(Files.readAllLines(member.log()))
-                    .noneMatch(line -> REJECTED.matcher(line).find());
-        }
+        assertThat(rejected(follower)).isEmpty();
+        // The follower may have been killed during a handshake.
+        assertThat(rejected(leader)).allMatch(CUT.asPredicate());
         await().untilAsserted(() -> assertThat(java.status().peers()).hasSize(2).allSatisfy(peer -> {
             assertThat(peer.urls().get(0).getScheme()).isEqualTo("https");
             assertThat(peer.lanes().get(Lane.MESSAGE).attached()).isTrue();
@@ -71,6 +75,12 @@ class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
         awaitFourStreamsOfEachMember(renewed);
         put(a, "renewed", 100, 64);
         assertDecodedWhatWasPut();
+    }
+
+    private static List<String> rejected(EtcdMember member) throws IOException {
+        return Files.readAllLines(member.log()).stream()
+                .filter(REJECTED.asPredicate())
+                .toList();
     }
 
     private void awaitFourStreamsOfEachMember(Instant since) {
