@@ -5,6 +5,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.util.DefaultJoranConfigurator;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.filter.Filter;
@@ -49,9 +50,11 @@ public record Logs(boolean json, String level) {
      * @param others loggers below them that log as usual
      */
     public void apply(LogNames names, List<String> silent, List<String> others) {
-        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        apply((LoggerContext) LoggerFactory.getILoggerFactory(), names, silent, others);
+    }
+
+    private void apply(LoggerContext context, LogNames names, List<String> silent, List<String> others) {
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-        // These are from logback.xml, and are used until the options have been read.
         root.detachAndStopAllAppenders();
         Encoder<ILoggingEvent> encoder = encoder(context);
         ConsoleAppender<ILoggingEvent> stderr = new NamingAppender(names);
@@ -79,6 +82,22 @@ public record Logs(boolean json, String level) {
             return Level.TRACE;
         }
         return chosen.isGreaterOrEqual(Level.WARN) ? chosen : Level.WARN;
+    }
+
+    /**
+     * The log until the options have been read: only warnings and errors. Logback finds this class as a service. It is no
+     * logback.xml, because to read one a command loads 460 more classes, and because it would compete with that of a program which
+     * has this module on its class path.
+     */
+    public static final class Initial extends DefaultJoranConfigurator {
+        @Override
+        public ExecutionStatus configure(LoggerContext context) {
+            boolean hasOwnFile = super.configure(context) == ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+            if (!hasOwnFile) {
+                new Logs(false, "warn").apply(context, new LogNames(), List.of(), List.of());
+            }
+            return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+        }
     }
 
     /** Adds the names of members to the lines that it writes. */

@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Log lines as text and as JSON, also with text from strangers. */
@@ -38,6 +44,42 @@ class LogsTest {
 
     private static String line(boolean json) {
         return line(event(STRANGE), json);
+    }
+
+    @Test
+    void shouldLeaveTheLogAloneWhenAProgramHasItsOwnFile() {
+        LoggerContext context = new LoggerContext();
+        Logs.Initial initial = new Logs.Initial();
+        initial.setContext(context);
+
+        initial.configure(context);
+
+        assertThat(context.getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders())
+                .toIterable()
+                .as("the appenders of logback-test.xml")
+                .isNotEmpty()
+                .allMatch(appender -> appender.getClass().equals(ConsoleAppender.class));
+    }
+
+    @Test
+    void shouldLogOnlyWarningsToStandardErrorWhenNoOptionHasBeenRead(@TempDir Path folder) throws Exception {
+        Path program = Files.writeString(folder.resolve("Program.java"), """
+                class Program {
+                    public static void main(String[] arguments) {
+                        org.slf4j.LoggerFactory.getLogger("early").info("fine");
+                        org.slf4j.LoggerFactory.getLogger("early").warn("wrong");
+                    }
+                }
+                """);
+        String withoutTests = ForkedMain.classPathWithoutTests();
+        String java = ProcessHandle.current().info().command().orElseThrow();
+
+        Process process =
+                new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-cp", withoutTests, program.toString()).start();
+
+        assertThat(process.errorReader().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
+        assertThat(process.inputReader().lines()).isEmpty();
+        assertThat(process.waitFor()).isZero();
     }
 
     @Test
