@@ -16,6 +16,7 @@
   <properties>
     <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Here and not in the parent, or jetcd would get some of it in the tests against etcd. -->
     <grpc.version>1.85.1</grpc.version>
   </properties>

@@ -16,6 +16,7 @@
   <properties>
     <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
