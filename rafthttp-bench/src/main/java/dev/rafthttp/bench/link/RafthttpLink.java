@@ -9,6 +9,7 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -20,6 +21,12 @@ import java.util.function.Function;
 public final class RafthttpLink implements Link {
     private static final ClusterId CLUSTER = new ClusterId(1);
     private static final int LANES = 2;
+
+    /**
+     * The timeout of streams and dials where there are several receivers. Their threads share the processors with the sender's few,
+     * which may then stand still for seconds, and a stream that is cut loses messages. Heartbeats are as frequent as ever.
+     */
+    private static final Duration CROWDED_TIMEOUT = Duration.ofSeconds(15);
 
     private final JettyRaftTransport sender;
     private final List<JettyRaftTransport> receivers = new ArrayList<>();
@@ -34,9 +41,9 @@ public final class RafthttpLink implements Link {
     }
 
     private RafthttpLink(int count, Consumer<Message> received, Function<MemberId, TransportMetrics> metrics) {
-        sender = open(SENDER, message -> {}, metrics);
+        sender = open(SENDER, count > 1, message -> {}, metrics);
         for (int i = 0; i < count; i++) {
-            receivers.add(open(new MemberId(RECEIVER.value() + i), received, metrics));
+            receivers.add(open(new MemberId(RECEIVER.value() + i), count > 1, received, metrics));
         }
     }
 
@@ -82,9 +89,12 @@ public final class RafthttpLink implements Link {
     }
 
     private static JettyRaftTransport open(
-            MemberId id, Consumer<Message> received, Function<MemberId, TransportMetrics> metrics) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(
-                        TransportConfig.builder(id, CLUSTER).build(), new Receiver(received))
+            MemberId id, boolean isCrowded, Consumer<Message> received, Function<MemberId, TransportMetrics> metrics) {
+        TransportConfig.Builder config = TransportConfig.builder(id, CLUSTER);
+        if (isCrowded) {
+            config.streamTimeout(CROWDED_TIMEOUT).dialTimeout(CROWDED_TIMEOUT);
+        }
+        JettyRaftTransport transport = JettyRaftTransport.builder(config.build(), new Receiver(received))
                 .metrics(metrics.apply(id))
                 .listen("127.0.0.1", 0)
                 .build();
