@@ -81,8 +81,8 @@ public interface RaftCallback {
 
     /**
      * A peer became slow, or is no longer slow, as {@code link} says: messages to it take much longer than usual, or are
-     * lost again and again. Called once per change. A leader whose peers are slow can hand its leadership to another
-     * member. Does nothing unless it is overridden.
+     * lost again and again. Called once per change, in their order. A leader whose peers are slow can hand its
+     * leadership to another member. Does nothing unless it is overridden.
      */
     default void reportSlow(MemberId id, LinkStatus link) {}
 

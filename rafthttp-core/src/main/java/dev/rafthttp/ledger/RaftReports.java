@@ -9,7 +9,10 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.Clock;
 import dev.rafthttp.runtime.FatalErrors;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * because that thread may be inside {@code send}. An exception that Raft throws is only logged; an error of the JVM
  * also goes to the uncaught exception handler ({@link FatalErrors}). Any thread.
  *
+ * <p>Reports about the state of peers run one after the other. So Raft hears of changes in their order, and a fault that hits all
+ * peers together does not take a thread for each.
+ *
  * <p>The removal of this member is reported only once, and remembered.
  */
 public final class RaftReports {
@@ -29,6 +35,8 @@ public final class RaftReports {
     private final Executor executor;
     private final Clock clock;
     private final AtomicReference<@Nullable RemovalStatus> removal = new AtomicReference<>();
+    private final Queue<Runnable> inTurn = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean isReporting = new AtomicBoolean();
 
     /** @param executor must not reject a report */
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
@@ -39,12 +47,12 @@ public final class RaftReports {
 
     /** A peer cannot be reached. */
     public void unreachable(MemberId peer) {
-        report("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
+        reportInTurn("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
     }
 
     /** A peer became slow, or is no longer slow. */
     public void slow(MemberId peer, LinkStatus link) {
-        report("peer " + peer + " is " + (link.slow() ? "slow" : "well"), () -> raft.reportSlow(peer, link));
+        reportInTurn("peer " + peer + " is " + (link.slow() ? "slow" : "well"), () -> raft.reportSlow(peer, link));
     }
 
     /** The sending of a snapshot has ended. */
@@ -66,14 +74,42 @@ public final class RaftReports {
     }
 
     private void report(String what, Runnable report) {
-        executor.execute(() -> {
+        executor.execute(() -> run(what, report));
+    }
+
+    private void reportInTurn(String what, Runnable report) {
+        inTurn.add(() -> run(what, report));
+        if (isReporting.compareAndSet(false, true)) {
             try {
-                report.run();
+                executor.execute(this::runInTurn);
             } catch (RuntimeException | Error e) {
-                LOG.error("Raft failed to take the report that {}", what, e);
-                FatalErrors.report(e);
+                // The report stays queued, and the next one asks for a thread again.
+                isReporting.set(false);
+                throw e;
             }
-        });
+        }
+    }
+
+    private void runInTurn() {
+        do {
+            try {
+                for (Runnable next = inTurn.poll(); next != null; next = inTurn.poll()) {
+                    next.run();
+                }
+            } finally {
+                isReporting.set(false);
+            }
+            // A report that came just before was left to this thread.
+        } while (!inTurn.isEmpty() && isReporting.compareAndSet(false, true));
+    }
+
+    private static void run(String what, Runnable report) {
+        try {
+            report.run();
+        } catch (RuntimeException | Error e) {
+            LOG.error("Raft failed to take the report that {}", what, e);
+            FatalErrors.report(e);
+        }
     }
 
     @Override
