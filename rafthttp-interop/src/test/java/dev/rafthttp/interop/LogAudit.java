@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Holds etcd's own view of a scenario to what the scenario did: a suspicious line is explained only if it is about a
@@ -16,6 +17,7 @@ import java.util.Set;
 final class LogAudit {
     private final EtcdCluster cluster;
     private final long silentBefore;
+    private final long lateBefore;
     private final Instant since = Instant.now();
     private final Map<String, EtcdMember> audited = new LinkedHashMap<>();
     private final Explanations explanations = new Explanations();
@@ -24,6 +26,7 @@ final class LogAudit {
         this.cluster = cluster;
         cluster.members().forEach(member -> audited.put(member.name(), member));
         silentBefore = cluster.silentStreams();
+        lateBefore = lateRequests();
     }
 
     /** Says that the scenario is about to break this member, or the way to it. */
@@ -55,6 +58,9 @@ final class LogAudit {
             // were killed.
             cluster.members().forEach(this::breaks);
         }
+        if (lateRequests() > lateBefore) {
+            expects("failed to (get cluster response|get version|reach the peer URL).*EOF");
+        }
         Set<LogScan.Line> unexplained = new LinkedHashSet<>();
         for (LogScan.Line line : lines()) {
             if (line.isSuspicious() && !explanations.hold(line)) {
@@ -62,7 +68,16 @@ final class LogAudit {
             }
         }
         assertThat(unexplained)
-                .as("suspicious lines in etcd's logs that breaking %s does not explain", explanations.broken())
+                .as(() -> "suspicious lines in etcd's logs that breaking %s does not explain%n%s%n"
+                        .formatted(explanations.broken(), warningsOfRelays()))
                 .isEmpty();
+    }
+
+    private long lateRequests() {
+        return cluster.wiring().relays().stream().mapToLong(Relay::lateRequests).sum();
+    }
+
+    private String warningsOfRelays() {
+        return cluster.wiring().relays().stream().map(Relay::lastWarnings).collect(Collectors.joining("\n"));
     }
 }

@@ -22,6 +22,8 @@ final class Relay implements AutoCloseable {
     private static final Duration API_LIMIT = Duration.ofMinutes(1);
 
     private static final Pattern SILENCE = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
+    private static final Pattern LATE_REQUEST = Pattern.compile("no answer to .* is closed: .*(?i:timeout)");
+    private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
      * Only Java's second compiler uses the processor's instructions for AES. Without it, ChaCha20 is five times as fast.
@@ -119,8 +121,24 @@ final class Relay implements AutoCloseable {
 
     /** How many lines of its log have this pattern. */
     long logged(Pattern pattern) {
+        return linesWith(pattern).size();
+    }
+
+    /** The requests that it has given up because the next hop was late, or the relay itself was. */
+    long lateRequests() {
+        return logged(LATE_REQUEST);
+    }
+
+    /** Its last warnings and errors, for the message of a test that fails: CI keeps no folder. */
+    String lastWarnings() {
+        List<String> warnings = linesWith(WARNING);
+        return folder.getFileName() + ":\n"
+                + String.join("\n", warnings.subList(Math.max(0, warnings.size() - 8), warnings.size()));
+    }
+
+    private List<String> linesWith(Pattern pattern) {
         try (Stream<String> lines = Files.lines(folder.resolve("log"))) {
-            return lines.filter(pattern.asPredicate()).count();
+            return lines.filter(pattern.asPredicate()).toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.fixture.LogLines;
 import dev.rafthttp.options.LogNames;
 import dev.rafthttp.sidecar.relay.forwarding.Forwarder;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Locale;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.eclipse.jetty.server.Response;
@@ -190,6 +192,20 @@ class ForwarderTest {
             client.send("GET /raft/probing HTTP/1.1\nHost: a\n\n");
             assertThat(client.isHungUpOn()).isTrue();
         }
+    }
+
+    /** With its default election timeout, etcd dials for 2 s. */
+    @Test
+    void shouldHangUpNoSoonerThanEtcdWouldWhenTheNextHopIgnoresConnections() throws IOException {
+        origin.fillBacklog();
+        long began = System.nanoTime();
+
+        try (RawConnection client = RawConnection.to(front)) {
+            client.send("GET /members HTTP/1.1\nHost: a\n\n");
+
+            assertThat(client.isHungUpOn()).isTrue();
+        }
+        assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(2));
     }
 
     @Test

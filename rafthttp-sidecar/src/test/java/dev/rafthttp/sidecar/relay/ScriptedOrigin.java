@@ -6,16 +6,22 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
+import org.eclipse.jetty.util.IO;
 
 /** Listens in place of a member, and answers as a test says. */
 final class ScriptedOrigin implements AutoCloseable {
     private static final int SILENCE_MILLIS = 30_000;
+    private static final int BACKLOG = 50;
 
     private final ServerSocket socket;
+    private final List<SocketChannel> fillers = new ArrayList<>();
 
     ScriptedOrigin() {
         try {
-            socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+            socket = new ServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
             socket.setSoTimeout(SILENCE_MILLIS);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -41,6 +47,16 @@ final class ScriptedOrigin implements AutoCloseable {
         throw new IllegalStateException("only probes came to " + url());
     }
 
+    /** From now on the system ignores new connections, as if their packets were lost. */
+    void fillBacklog() throws IOException {
+        while (fillers.size() < 2 * BACKLOG) {
+            SocketChannel filler = SocketChannel.open();
+            fillers.add(filler);
+            filler.configureBlocking(false);
+            filler.connect(socket.getLocalSocketAddress());
+        }
+    }
+
     private Socket acceptSocket() {
         try {
             return socket.accept();
@@ -51,6 +67,7 @@ final class ScriptedOrigin implements AutoCloseable {
 
     @Override
     public void close() {
+        fillers.forEach(IO::close);
         try {
             socket.close();
         } catch (IOException e) {

@@ -52,6 +52,12 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(4);
 
     /**
+     * How long connecting to the next hop may take. Unlike a stream, a request is not tried again: a member that joins asks each
+     * peer only once. WIRE: etcd itself dials for 1 s plus its election timeout, and so outlasts a lost SYN.
+     */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
      * No limit, in effect. Each connection to the next hop serves one at the front, where strangers give way to members. A
      * limit here would let the requests of strangers hold up those of members.
      */
@@ -61,7 +67,6 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
     private final QueuedThreadPool threads;
-    private final Duration dialTimeout;
     private final String relay;
     private final PostInspector posts;
     private final MemberId member;
@@ -71,7 +76,6 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * @param member the member that the requests are for
      * @param nextHop of that member, asked for each request
      * @param threads shared, and neither started nor stopped here
-     * @param dialTimeout how long connecting may take
      * @param relay the name of this run in {@code Via}
      * @param tls with next hops; empty: none
      */
@@ -79,14 +83,12 @@ public final class Forwarder extends ProxyHandler.Reverse {
             MemberId member,
             Supplier<URI> nextHop,
             QueuedThreadPool threads,
-            Duration dialTimeout,
             String relay,
             PostInspector posts,
             Optional<TlsReloader> tls) {
         super(request -> HttpURI.build(nextHop.get().resolve("/").toString())
                 .pathQuery(request.getHttpURI().getPathQuery()));
         this.threads = threads;
-        this.dialTimeout = dialTimeout;
         this.relay = relay;
         this.posts = posts;
         this.connections = ClientTls.transport(tls);
@@ -98,7 +100,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         ClientConnector connector = connections.getClientConnector();
         connector.setSelectors(1);
         connector.setExecutor(threads);
-        connector.setConnectTimeout(dialTimeout);
+        connector.setConnectTimeout(CONNECT_TIMEOUT);
         connector.setIdleTimeout(UNUSED_TIMEOUT);
         return new AnyHostClient(connections);
     }
@@ -109,8 +111,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
         http.setExecutor(threads);
         Scheduler scheduler = new ScheduledExecutorScheduler("relay-client", true);
         http.setScheduler(scheduler);
-        http.setSocketAddressResolver(new PeerAddresses(threads, scheduler, dialTimeout));
-        http.setConnectTimeout(dialTimeout.toMillis());
+        http.setSocketAddressResolver(new PeerAddresses(threads, scheduler, CONNECT_TIMEOUT));
+        http.setConnectTimeout(CONNECT_TIMEOUT.toMillis());
         http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
         http.setUserAgentField(null);
     }

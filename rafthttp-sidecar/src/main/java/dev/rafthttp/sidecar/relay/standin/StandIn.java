@@ -89,7 +89,6 @@ public final class StandIn implements AutoCloseable {
                 member.id(),
                 () -> this.member.nextHop(),
                 threads,
-                config.dialTimeout(),
                 relay,
                 new PostInspector(
                         topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, received, faults),
