@@ -8,11 +8,9 @@ import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.Clock;
 import dev.rafthttp.runtime.FatalErrors;
+import dev.rafthttp.runtime.FewThreads;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,15 +31,15 @@ public final class RaftReports {
 
     private final RaftCallback raft;
     private final Executor executor;
+    private final Executor inTurn;
     private final Clock clock;
     private final AtomicReference<@Nullable RemovalStatus> removal = new AtomicReference<>();
-    private final Queue<Runnable> inTurn = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean isReporting = new AtomicBoolean();
 
     /** @param executor must not reject a report */
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
         this.raft = raft;
         this.executor = executor;
+        this.inTurn = new FewThreads(executor, 1);
         this.clock = clock;
     }
 
@@ -78,29 +76,7 @@ public final class RaftReports {
     }
 
     private void reportInTurn(String what, Runnable report) {
-        inTurn.add(() -> run(what, report));
-        if (isReporting.compareAndSet(false, true)) {
-            try {
-                executor.execute(this::runInTurn);
-            } catch (RuntimeException | Error e) {
-                // The report stays queued, and the next one asks for a thread again.
-                isReporting.set(false);
-                throw e;
-            }
-        }
-    }
-
-    private void runInTurn() {
-        do {
-            try {
-                for (Runnable next = inTurn.poll(); next != null; next = inTurn.poll()) {
-                    next.run();
-                }
-            } finally {
-                isReporting.set(false);
-            }
-            // A report that came just before was left to this thread.
-        } while (!inTurn.isEmpty() && isReporting.compareAndSet(false, true));
+        inTurn.execute(() -> run(what, report));
     }
 
     private static void run(String what, Runnable report) {

@@ -1,7 +1,6 @@
 package dev.rafthttp.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Surroundings;
@@ -52,7 +51,7 @@ class RaftReportsTest {
     @Test
     void shouldReportWithTheNextWhenThereWasNoThread() {
         hasNoThread = true;
-        assertThatThrownBy(() -> reports.unreachable(A)).isInstanceOf(OutOfMemoryError.class);
+        reports.unreachable(A);
         hasNoThread = false;
 
         reports.unreachable(B);

@@ -1,8 +1,8 @@
 package dev.rafthttp.client.connector;
 
-import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.jetty.ReadyEndPoint;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.FewThreads;
 import dev.rafthttp.runtime.SelfConnection;
 import dev.rafthttp.tls.MemberBinding;
 import java.io.Closeable;

@@ -1,7 +1,7 @@
 package dev.rafthttp.server.connector;
 
-import dev.rafthttp.jetty.FewThreads;
 import dev.rafthttp.jetty.ReadyEndPoint;
+import dev.rafthttp.runtime.FewThreads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;

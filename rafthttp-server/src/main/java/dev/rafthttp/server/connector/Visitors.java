@@ -1,7 +1,7 @@
 package dev.rafthttp.server.connector;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.jetty.FewThreads;
+import dev.rafthttp.runtime.FewThreads;
 import dev.rafthttp.runtime.LogLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,7 +1,7 @@
-package dev.rafthttp.jetty;
+package dev.rafthttp.runtime;
 
-import dev.rafthttp.runtime.Handover;
 import java.io.Closeable;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,6 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
-import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,7 +89,7 @@ public final class FewThreads implements Executor {
             worker.close();
         } catch (Error e) {
             notStarted(worker);
-            LOG.error("no thread could be started for connections, which wait until the next one comes or goes", e);
+            LOG.error("no thread could be started for connections or reports, which wait until the next one comes", e);
         }
     }
 
@@ -169,7 +168,11 @@ public final class FewThreads implements Executor {
         public void close() {
             for (Runnable task = next(this); task != null; task = next(this)) {
                 if (task instanceof Closeable closeable) {
-                    IO.close(closeable);
+                    try {
+                        closeable.close();
+                    } catch (IOException | RuntimeException e) {
+                        LOG.debug("{} could not be closed", task, e);
+                    }
                 }
             }
         }

@@ -1,4 +1,4 @@
-package dev.rafthttp.jetty;
+package dev.rafthttp.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
