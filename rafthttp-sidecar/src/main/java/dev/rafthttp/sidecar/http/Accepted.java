@@ -48,11 +48,12 @@ public final class Accepted {
 
     /** The quality of the range that names the type most precisely; 0 if no range names it. */
     private static double quality(String type, List<String> ranges) {
+        String kind = type.substring(0, type.indexOf('/')) + "/*";
         int most = 0;
         double quality = 0;
         for (String range : ranges) {
             String lower = range.toLowerCase(Locale.ROOT);
-            int says = says(lower.replaceFirst(";.*", "").strip(), type);
+            int says = says(lower.split(";", 2)[0].strip(), type, kind);
             if (says > most) {
                 most = says;
                 Matcher given = QUALITY.matcher(lower);
@@ -62,11 +63,11 @@ public final class Accepted {
         return quality;
     }
 
-    private static int says(String range, String type) {
+    private static int says(String range, String type, String kind) {
         if (range.equals(type)) {
             return EXACT;
         }
-        if (range.equals(type.replaceFirst("/.*", "/*"))) {
+        if (range.equals(kind)) {
             return OF_KIND;
         }
         return range.equals("*/*") ? ANY : 0;

@@ -32,7 +32,7 @@ public final class BodyType {
             return taken[0];
         }
         String type = String.valueOf(given.get(0));
-        String bare = type.replaceFirst(";.*", "").strip().toLowerCase(Locale.ROOT);
+        String bare = type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
         @Nullable String charset = MimeTypes.getCharsetFromContentType(type);
         boolean isUtf8 = charset == null || charset.equalsIgnoreCase("utf-8");
         if (given.size() > 1 || !List.of(taken).contains(bare) || !isUtf8) {
