@@ -12,6 +12,7 @@ import dev.rafthttp.bench.measure.Vitals;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Spec;
  * between them. The speed of a machine changes within minutes, so both parts of a round are only a few seconds apart.
  *
  * <p>The attacker has no machine of its own. The CPU time that he and the attacked process take shows how much of the cost
- * is due to that.
+ * is due to that. So does {@code --bystander}: what an attack on another process costs, it costs through the machine alone.
  */
 @Command(
         name = "attacks",
@@ -51,6 +52,11 @@ final class Attacks implements Callable<Integer> {
 
     @Option(names = "--relay", description = "attacks a relay between the sidecars, instead of the receiver's sidecar")
     private boolean hasRelay;
+
+    @Option(
+            names = "--bystander",
+            description = "attacks another cluster on this machine, which has no traffic; a control")
+    private boolean isBystanderAttacked;
 
     @Option(names = "--rate", description = "messages per second at the fixed rate (default ${DEFAULT-VALUE})")
     private int rate = 2_000;
@@ -98,7 +104,10 @@ final class Attacks implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         LossyLoad load = new LossyLoad(rate, SIZE);
         try (SidecarLink link = SidecarLink.withAbsentMember(load::arrived, hasRelay);
-                Vitals vitals = new Vitals(link.gateProcess())) {
+                SidecarLink bystander =
+                        isBystanderAttacked ? SidecarLink.withAbsentMember(none -> {}, hasRelay) : null;
+                Vitals vitals =
+                        new Vitals(Objects.requireNonNullElse(bystander, link).gateProcess())) {
             load.full(link, WINDOW, TimeUnit.SECONDS.toNanos(warmUpSeconds));
             load.paced(link, TimeUnit.SECONDS.toNanos(Math.min(warmUpSeconds, seconds)));
             out.println("| attack | messages/s at full speed | p99 at " + rate
@@ -106,17 +115,18 @@ final class Attacks implements Callable<Integer> {
                     + " recovered after |");
             out.println("|---|---|---|---|---|---|---|---|---|");
             out.flush();
-            Victim victim = new Victim(link.peerUrl(), link.apiUrl());
+            SidecarLink attacked = Objects.requireNonNullElse(bystander, link);
             for (Attack attack : attacks) {
-                out.println(row(attack, victim, link, load, vitals));
+                out.println(row(attack, attacked, link, load, vitals));
                 out.flush();
             }
         }
         return 0;
     }
 
-    private String row(Attack attack, Victim victim, SidecarLink link, LossyLoad load, Vitals vitals)
+    private String row(Attack attack, SidecarLink attacked, SidecarLink link, LossyLoad load, Vitals vitals)
             throws IOException {
+        Victim victim = new Victim(attacked.peerUrl(), attacked.apiUrl());
         warmUp(attack, victim, link, load);
         settle(link, load);
         long heapBefore = vitals.liveBytes();
@@ -127,11 +137,11 @@ final class Attacks implements Callable<Integer> {
         for (int i = 0; i < rounds; i++) {
             settle(link, load);
             vitals.takeMostThreads();
-            before = before.and(traffic(link, load, () -> 0));
+            before = before.and(traffic(link, load, attacked, () -> 0));
             threadsBefore = Math.max(threadsBefore, vitals.takeMostThreads());
             try (AttackerProcess attacker = new AttackerProcess(Main.class, attack, victim)) {
                 attacker.begin();
-                during = during.and(traffic(link, load, attacker::cpuNanos));
+                during = during.and(traffic(link, load, attacked, attacker::cpuNanos));
                 threads = Math.max(threads, vitals.takeMostThreads());
             }
         }
@@ -170,14 +180,14 @@ final class Attacks implements Callable<Integer> {
         load.paced(link, TimeUnit.SECONDS.toNanos(Math.min(warmUpSeconds, SETTLE_SECONDS)));
     }
 
-    private Traffic traffic(SidecarLink link, LossyLoad load, LongSupplier attackerNanos) {
+    private Traffic traffic(SidecarLink link, LossyLoad load, SidecarLink attacked, LongSupplier attackerNanos) {
         long nanos = TimeUnit.SECONDS.toNanos(seconds);
         long begin = System.nanoTime();
-        long victimBefore = ProcessCpu.nanos(link.gateProcess());
+        long victimBefore = ProcessCpu.nanos(attacked.gateProcess());
         long attackerBefore = attackerNanos.getAsLong();
         Outcome paced = load.paced(link, nanos);
         double took = System.nanoTime() - begin;
-        double victimCpu = (ProcessCpu.nanos(link.gateProcess()) - victimBefore) / took;
+        double victimCpu = (ProcessCpu.nanos(attacked.gateProcess()) - victimBefore) / took;
         double attackerCpu = (attackerNanos.getAsLong() - attackerBefore) / took;
         return new Traffic(paced, load.full(link, WINDOW, nanos), victimCpu, attackerCpu);
     }
