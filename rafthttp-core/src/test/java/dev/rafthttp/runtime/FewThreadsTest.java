@@ -2,7 +2,6 @@ package dev.rafthttp.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -83,19 +82,6 @@ class FewThreadsTest {
         assertThat(done).hasSize(6).startsWith("first");
     }
 
-    /** A task that a pool closes when it does not run it. */
-    private final class Closing implements Runnable, Closeable {
-        @Override
-        public void run() {
-            done.add("run");
-        }
-
-        @Override
-        public void close() {
-            done.add("closed");
-        }
-    }
-
     @Test
     void shouldCloseTheTasksWhenThePoolHasStopped() {
         FewThreads stopped = new FewThreads(
@@ -104,8 +90,8 @@ class FewThreadsTest {
                 },
                 2);
 
-        stopped.execute(new Closing());
-        stopped.execute(new Closing());
+        stopped.execute(new ClosingTask(done));
+        stopped.execute(new ClosingTask(done));
 
         assertThat(done).containsExactly("closed", "closed");
     }

@@ -36,21 +36,9 @@ class HandoverTest {
         assertThat(done).containsExactly("run");
     }
 
-    private final class Closing implements Runnable, Closeable {
-        @Override
-        public void run() {
-            done.add("run");
-        }
-
-        @Override
-        public void close() {
-            done.add("closed");
-        }
-    }
-
     @Test
     void shouldCloseTheTaskWhenThePoolStopsBeforeItHasBegun() throws Exception {
-        Handover.give(new Closing(), queued::add);
+        Handover.give(new ClosingTask(done), queued::add);
 
         ((Closeable) queued.get(0)).close();
         queued.get(0).run();
