@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -18,6 +19,8 @@ const (
 	dialTimeout = 5 * time.Second
 	// An error has one line.
 	maxErrorBytes = 4 << 10
+	// Linux would let a socket's buffer grow to megabytes. In it, no message can pass the flood of another peer.
+	receiveBufferBytes = 128 << 10
 )
 
 // StatusError is an answer of the sidecar that refuses a request.
@@ -59,6 +62,11 @@ func newAPI(config Config) (*api, error) {
 		dialled, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
+		}
+		if tcp, ok := dialled.(*net.TCPConn); ok {
+			if err := tcp.SetReadBuffer(receiveBufferBytes); err != nil {
+				return nil, errors.Join(err, tcp.Close())
+			}
 		}
 		return &conn{Conn: dialled}, nil
 	}

@@ -14,6 +14,7 @@ use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
 use hyper::{Method, Request, Uri};
 use hyper_util::rt::TokioIo;
 use serde_json::Value;
+use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
@@ -23,6 +24,8 @@ use crate::outbox::CHUNK_BYTES;
 use crate::{Config, Error};
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
+/// Linux would let a socket's buffer grow to megabytes. In it, no message can pass the flood of another peer.
+const RECEIVE_BUFFER_BYTES: usize = 128 << 10;
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 /// An error has one line, and the status of many peers a few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
@@ -135,6 +138,7 @@ async fn tcp(address: &str) -> io::Result<TcpStream> {
         return Err(io::ErrorKind::ConnectionRefused.into());
     }
     stream.set_nodelay(true)?;
+    SockRef::from(&stream).set_recv_buffer_size(RECEIVE_BUFFER_BYTES)?;
     Ok(stream)
 }
 

@@ -50,6 +50,9 @@ public final class SidecarHttp implements AutoCloseable {
     /** A selector, and a few threads that read three connections. */
     private static final int THREADS = 8;
 
+    /** Linux would let the buffer grow to megabytes. In it, no message can pass the flood of another peer. */
+    private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
+
     private static final int MAX_REFUSAL_BYTES = 4 << 10;
 
     private final URI sidecar;
@@ -79,6 +82,7 @@ public final class SidecarHttp implements AutoCloseable {
         threads.setDaemon(true);
         ClientConnector connector = new LocalConnector();
         connector.setSelectors(1);
+        connector.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
         connector.setExecutor(threads);
         trusted.map(FollowedCa::new).ifPresent(connector::setSslContextFactory);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
