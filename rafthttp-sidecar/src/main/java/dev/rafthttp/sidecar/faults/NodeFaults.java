@@ -9,6 +9,7 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +24,11 @@ public final class NodeFaults {
         this.faults = faults;
     }
 
-    /** Puts faults before the node, for the messages of its peers. */
-    public Function<Message, CompletionStage<Void>> before(Function<Message, CompletionStage<Void>> node) {
-        Way way = new NodeWay(Direction.INBOUND, node);
-        return message -> faults.pass(message, way);
+    /** Puts faults before the node, for the messages of its peers. Each comes with the peer that sent it. */
+    public BiFunction<Message, MemberId, CompletionStage<Void>> before(
+            BiFunction<Message, MemberId, CompletionStage<Void>> node) {
+        return (message, sender) ->
+                faults.pass(message, new NodeWay(Direction.INBOUND, passed -> node.apply(passed, sender)));
     }
 
     /** Puts faults before the streams to peers, for the messages of the node. */

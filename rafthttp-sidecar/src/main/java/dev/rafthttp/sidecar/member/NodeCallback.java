@@ -13,26 +13,26 @@ import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.sidecar.tap.Tap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * Stands for the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
  * thread.
  */
 public final class NodeCallback implements RaftCallback {
-    private final Function<Message, CompletionStage<Void>> node;
+    private final BiFunction<Message, MemberId, CompletionStage<Void>> node;
     private final RemovedMembers removed;
     private final NodeEvents events;
     private final Tap tap;
     private final LongAdder errors;
 
     /**
-     * @param node takes the messages
+     * @param node takes each message, with the peer that sent it
      * @param tap gets a copy of each message
      * @param errors counts the exchanges with peers that an error of the JVM has ended
      */
     public NodeCallback(
-            Function<Message, CompletionStage<Void>> node,
+            BiFunction<Message, MemberId, CompletionStage<Void>> node,
             RemovedMembers removed,
             NodeEvents events,
             Tap tap,
@@ -46,8 +46,13 @@ public final class NodeCallback implements RaftCallback {
 
     @Override
     public CompletionStage<Void> process(Message message) {
+        return process(message, new MemberId(message.getFrom()));
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message, MemberId sender) {
         tap.saw(message);
-        return node.apply(message);
+        return node.apply(message, sender);
     }
 
     @Override

@@ -2,19 +2,26 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.codec.DecodedSize;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Received messages that wait for the node. Bounded in number and in bytes. While the inbox is full, one more message
  * of each stream and post may wait for room, and that stream or post is not read. This holds the peer back. So nothing
  * is dropped here, memory does not grow, and no thread waits.
+ *
+ * <p>A peer that sends more than the node reads does not delay the others (ADR 39). Each peer has a queue, in which its
+ * messages stay in order. The queues take turns, and each gives the node the same number of bytes. This is start-time
+ * fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996).
  *
  * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
  * called, or while a stage is completed.
@@ -25,8 +32,18 @@ public final class NodeInbox {
 
     private final int maxMessages;
     private final long maxBytes;
-    private final ArrayDeque<Message> waiting = new ArrayDeque<>();
-    private final ArrayDeque<HeldBack> heldBack = new ArrayDeque<>();
+
+    /** A queue is kept until its turn comes while it is empty. So a peer gains nothing by sending one message at a time. */
+    private final Map<MemberId, PeerQueue> queues = new HashMap<>();
+
+    /** The same queues, the one that is due first at the head. */
+    private final PriorityQueue<PeerQueue> turns = new PriorityQueue<>(Comparator.comparingLong(PeerQueue::turn));
+
+    /** The turn of the message that was taken last. A new queue begins here, and so it is due at once. */
+    private long turn;
+
+    private int messages;
+    private int heldBack;
     private long bytes;
     private boolean closed;
     private long taken;
@@ -44,9 +61,6 @@ public final class NodeInbox {
      * @param inDoubt how many of these were being written when the reader's connection was lost
      */
     public record Status(int messages, long bytes, int heldBack, long taken, long inDoubt) {}
-
-    /** A message that waits for room. */
-    private record HeldBack(Message message, CompletableFuture<Void> taken) {}
 
     /** Takes the messages. */
     interface Consumer {
@@ -77,24 +91,29 @@ public final class NodeInbox {
     }
 
     /**
-     * Adds a message as soon as there is room, after the messages that already wait for room. A message that is larger
-     * than the bound has room when nothing else waits. Does not block.
+     * Adds a message, after the earlier ones of its peer. A message that is larger than the bound has room when nothing
+     * else waits. Does not block.
      *
-     * @return {@link RaftCallback#TAKEN} if the message has been added. Otherwise a stage that is completed when it is,
-     *     on the thread that takes messages
+     * @param sender the peer whose stream or post brought the message
+     * @return {@link RaftCallback#TAKEN} if there was room. Otherwise a stage that is completed when there is, or when
+     *     the message is taken, on the thread that takes messages
      * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
      */
-    public CompletionStage<Void> put(Message message) {
+    public CompletionStage<Void> put(Message message, MemberId sender) {
+        int weight = DecodedSize.weight(message);
         synchronized (this) {
             if (closed) {
                 throw closing();
             }
-            if (!heldBack.isEmpty() || !hasRoom(message)) {
-                CompletableFuture<Void> taken = new CompletableFuture<>();
-                heldBack.add(new HeldBack(message, taken));
-                return taken;
+            PeerQueue queue = queueOf(sender);
+            if (queue.firstHeldBack() != null || !hasRoom(weight)) {
+                CompletionStage<Void> stage = queue.holdBack(message);
+                heldBack++;
+                return stage;
             }
-            add(message);
+            queue.add(message, weight);
+            messages++;
+            bytes += weight;
         }
         consumer.signal();
         return RaftCallback.TAKEN;
@@ -104,14 +123,18 @@ public final class NodeInbox {
         return new RejectedExecutionException("the sidecar is closing, and takes no more messages for its node");
     }
 
-    private boolean hasRoom(Message message) {
-        int size = DecodedSize.weight(message);
-        return waiting.isEmpty() || (waiting.size() < maxMessages && bytes + size <= maxBytes);
+    private PeerQueue queueOf(MemberId peer) {
+        PeerQueue queue = queues.get(peer);
+        if (queue == null) {
+            queue = new PeerQueue(peer, turn);
+            queues.put(peer, queue);
+            turns.add(queue);
+        }
+        return queue;
     }
 
-    private void add(Message message) {
-        waiting.add(message);
-        bytes += DecodedSize.weight(message);
+    private boolean hasRoom(int weight) {
+        return messages == 0 || (messages < maxMessages && bytes + weight <= maxBytes);
     }
 
     /** Sets the consumer. */
@@ -121,86 +144,113 @@ public final class NodeInbox {
     }
 
     /**
-     * Moves messages into a batch, the oldest first, until none are left or the batch is full. Returns how many. If the
+     * Moves messages into a batch, each in its turn, until none are left or the batch is full. Returns how many. If the
      * batch throws, these messages are in doubt.
      */
     int take(Batch batch) {
-        List<Message> some;
-        synchronized (this) {
-            some = poll(batch.capacity());
-        }
+        List<Message> some = new ArrayList<>();
+        List<CompletableFuture<Void>> admitted = new ArrayList<>();
         try {
+            synchronized (this) {
+                int peers = queues.size();
+                poll(batch.capacity(), some, admitted);
+                admitWithinShares(peers, admitted);
+            }
             some.forEach(batch::add);
         } catch (RuntimeException | Error e) {
             doubted(some.size());
             throw e;
         } finally {
             // In any case, because the peers of these messages are held back.
-            addHeldBack();
+            admitted.forEach(stage -> stage.complete(null));
         }
         return some.size();
     }
 
-    private List<Message> poll(long capacity) {
-        List<Message> some = new ArrayList<>();
+    private void poll(long capacity, List<Message> some, List<CompletableFuture<Void>> admitted) {
         long room = capacity;
-        while (room > 0 && !waiting.isEmpty()) {
-            Message message = waiting.remove();
-            int size = DecodedSize.weight(message);
-            bytes -= size;
-            room -= size + Long.BYTES;
-            some.add(message);
+        while (room > 0 && !turns.isEmpty()) {
+            PeerQueue queue = turns.remove();
+            turn = queue.turn();
+            if (queue.isEmpty()) {
+                queues.remove(queue.peer());
+                continue;
+            }
+            if (queue.size() == 0) {
+                // Other peers have filled the inbox. The message needs no room, because it leaves at once.
+                admit(queue, admitted);
+            }
+            long before = queue.bytes();
+            some.add(queue.remove());
+            long weight = before - queue.bytes();
+            turns.add(queue);
+            messages--;
+            bytes -= weight;
+            taken++;
+            room -= weight + Long.BYTES;
         }
-        taken += some.size();
-        return some;
     }
 
-    private void addHeldBack() {
-        for (HeldBack next = addOneHeldBack(); next != null; next = addOneHeldBack()) {
-            next.taken.complete(null);
+    /**
+     * Gives room to messages that are held back. A peer that already has its share of the inbox stays held back, so
+     * that room is left for the others.
+     *
+     * @param peers how many peers share the inbox
+     */
+    private void admitWithinShares(long peers, List<CompletableFuture<Void>> admitted) {
+        if (heldBack == 0) {
+            return;
+        }
+        for (PeerQueue queue : turns) {
+            Message next = queue.firstHeldBack();
+            while (next != null
+                    && hasRoom(DecodedSize.weight(next))
+                    && queue.size() * peers < maxMessages
+                    && queue.bytes() * peers < maxBytes) {
+                admit(queue, admitted);
+                next = queue.firstHeldBack();
+            }
         }
     }
 
-    /** Adds the first message that waits for room, if there is room. Returns it, to be completed without the lock. */
-    private synchronized @Nullable HeldBack addOneHeldBack() {
-        HeldBack next = heldBack.peek();
-        if (next == null || !hasRoom(next.message)) {
-            return null;
-        }
-        add(next.message);
-        return heldBack.remove();
+    private void admit(PeerQueue queue, List<CompletableFuture<Void>> admitted) {
+        long before = queue.bytes();
+        admitted.add(queue.admit());
+        heldBack--;
+        messages++;
+        bytes += queue.bytes() - before;
     }
 
     synchronized boolean isEmpty() {
-        return waiting.isEmpty();
+        return messages == 0 && heldBack == 0;
     }
 
     /** How many messages wait for the node. */
     public synchronized int size() {
-        return waiting.size();
+        return messages;
     }
 
     /**
      * The reader's connection was lost while these messages were being written. Nobody knows whether the reader has
      * them.
      */
-    synchronized void doubted(long messages) {
-        inDoubt += messages;
+    synchronized void doubted(long count) {
+        inDoubt += count;
     }
 
     public synchronized Status status() {
-        return new Status(waiting.size(), bytes, heldBack.size(), taken, inDoubt);
+        return new Status(messages, bytes, heldBack, taken, inDoubt);
     }
 
     /** Refuses all further messages. The stages of messages that wait for room fail. */
     public void close() {
-        List<HeldBack> refused;
+        List<CompletableFuture<Void>> refused = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            refused = new ArrayList<>(heldBack);
-            heldBack.clear();
+            turns.forEach(queue -> queue.refuse(refused));
+            heldBack = 0;
         }
-        refused.forEach(each -> each.taken.completeExceptionally(closing()));
+        refused.forEach(stage -> stage.completeExceptionally(closing()));
     }
 
     @Override

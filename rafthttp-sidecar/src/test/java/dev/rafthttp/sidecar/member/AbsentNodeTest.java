@@ -126,16 +126,35 @@ class AbsentNodeTest extends SidecarFixture {
                 .count();
     }
 
-    @Test
-    void shouldHoldNoThreadAndNothingElseWhileStreamsAndPostsWaitForTheNode() throws Exception {
-        startAmongMany();
+    /** Fills the inbox from a stream of peer 0, which is then held back. */
+    private Socket fillWith(Message message) throws IOException {
         ByteArrayOutputStream filling = new ByteArrayOutputStream();
         // One more than there is room for, all at once: a sender that is silent meanwhile may be taken for dead.
         for (int i = 0; i <= ROOM; i++) {
-            filling.writeBytes(Sidecars.frame(message(0, MessageType.MsgAppResp)));
+            filling.writeBytes(Sidecars.frame(message));
         }
         Socket filler = stream(0, Lane.MESSAGE, filling.toByteArray());
         await().atMost(PATIENCE).until(() -> node().get("waitingMessages").getAsInt() == ROOM);
+        return filler;
+    }
+
+    @Test
+    void shouldGiveTheNodeAVoteBeforeTheFloodOfAnotherPeerEvenIfThatNamesTheCandidate() throws Exception {
+        startAmongMany();
+        fillWith(message(1, MessageType.MsgReadIndex));
+        Message vote = message(1, MessageType.MsgVote);
+        stream(1, Lane.MESSAGE, Sidecars.frame(vote));
+        await().atMost(PATIENCE).until(() -> node().get("heldBack").getAsInt() == 2);
+
+        DataInputStream reader = read();
+
+        assertThat(List.of(next(reader), next(reader))).contains(vote);
+    }
+
+    @Test
+    void shouldHoldNoThreadAndNothingElseWhileStreamsAndPostsWaitForTheNode() throws Exception {
+        startAmongMany();
+        Socket filler = fillWith(message(0, MessageType.MsgAppResp));
 
         List<Socket> streams = new ArrayList<>();
         streams.add(filler);

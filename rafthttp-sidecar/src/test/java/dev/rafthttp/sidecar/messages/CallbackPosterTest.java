@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -86,7 +87,7 @@ class CallbackPosterTest {
                 new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, WHOLE_POST_MILLIS)) {
             poster.start();
 
-            inbox.put(message(1));
+            inbox.put(message(1), new MemberId(1));
 
             await().atMost(LIMIT).until(() -> posts.get() >= 2);
             assertThat(poster.isAttached()).isFalse();
@@ -100,7 +101,7 @@ class CallbackPosterTest {
                 new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, 10 * WHOLE_POST_MILLIS)) {
             poster.start();
 
-            inbox.put(message(1));
+            inbox.put(message(1), new MemberId(1));
 
             await().atMost(LIMIT).until(poster::isIdle);
             assertThat(posts.get())

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.runtime.TokenFile;
@@ -49,7 +50,7 @@ class CallbackTlsTest {
         URI url = URI.create("https://127.0.0.1:" + node.getAddress().getPort() + "/take");
         try (CallbackPoster poster = new CallbackPoster(url, Optional.of(token), Optional.of(trusted), inbox)) {
             poster.start();
-            inbox.put(Message.newBuilder().setType(MessageType.MsgAppResp).build());
+            inbox.put(Message.newBuilder().setType(MessageType.MsgAppResp).build(), new MemberId(1));
 
             await().atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThat(received).contains("Bearer secret false", "Bearer secret true"));

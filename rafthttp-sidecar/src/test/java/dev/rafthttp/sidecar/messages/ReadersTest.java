@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -83,7 +84,7 @@ class ReadersTest {
 
     private void assertTheLastReaderGetsMessages() throws InterruptedException {
         assertThat(readers.isAttached()).isTrue();
-        inbox.put(message(1));
+        inbox.put(message(1), new MemberId(1));
         assertThat(inbox.size()).as("left waiting").isZero();
     }
 
@@ -171,7 +172,7 @@ class ReadersTest {
             gone.get(20, TimeUnit.SECONDS);
             assertThat(readers.isAttached()).as("race %d", race).isTrue();
 
-            inbox.put(message(race));
+            inbox.put(message(race), new MemberId(1));
 
             assertThat(inbox.size()).as("left waiting after race %d", race).isZero();
             older = newer;

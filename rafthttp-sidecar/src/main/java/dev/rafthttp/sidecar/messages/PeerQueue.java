@@ -1,0 +1,99 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.codec.DecodedSize;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages of one peer in the {@link NodeInbox}, in their order: first those that have room, then those that are
+ * held back. Guarded by the lock of the inbox.
+ */
+final class PeerQueue {
+    private final MemberId peer;
+    private final ArrayDeque<Message> waiting = new ArrayDeque<>();
+    private final ArrayDeque<HeldBack> heldBack = new ArrayDeque<>(0);
+    private long bytes;
+    private long turn;
+
+    /** A message that waits for room, and the stage for which its stream or post waits. */
+    private record HeldBack(Message message, CompletableFuture<Void> taken) {}
+
+    /** @param turn the turn of the first message */
+    PeerQueue(MemberId peer, long turn) {
+        this.peer = peer;
+        this.turn = turn;
+    }
+
+    MemberId peer() {
+        return peer;
+    }
+
+    /** When the next message is due. It grows by the bytes of each message that is removed. */
+    long turn() {
+        return turn;
+    }
+
+    /** How many messages have room. */
+    int size() {
+        return waiting.size();
+    }
+
+    /** The bytes of the messages that have room. */
+    long bytes() {
+        return bytes;
+    }
+
+    boolean isEmpty() {
+        return waiting.isEmpty() && heldBack.isEmpty();
+    }
+
+    /** Adds a message that has room. No message may be held back. */
+    void add(Message message, int weight) {
+        waiting.add(message);
+        bytes += weight;
+    }
+
+    /** Adds a message that has no room. Returns its stage. */
+    CompletableFuture<Void> holdBack(Message message) {
+        CompletableFuture<Void> taken = new CompletableFuture<>();
+        heldBack.add(new HeldBack(message, taken));
+        return taken;
+    }
+
+    /** The first message that is held back; null if there is none. */
+    @Nullable Message firstHeldBack() {
+        HeldBack first = heldBack.peek();
+        return first == null ? null : first.message;
+    }
+
+    /** Gives room to the first message that is held back. Returns its stage. */
+    CompletableFuture<Void> admit() {
+        HeldBack first = heldBack.remove();
+        add(first.message, DecodedSize.weight(first.message));
+        return first.taken;
+    }
+
+    /** Removes the first message, which must have room. */
+    Message remove() {
+        Message first = waiting.remove();
+        int weight = DecodedSize.weight(first);
+        bytes -= weight;
+        turn += weight + Long.BYTES;
+        return first;
+    }
+
+    /** Removes the messages that are held back, and adds their stages to a list. */
+    void refuse(List<CompletableFuture<Void>> stages) {
+        heldBack.forEach(each -> stages.add(each.taken));
+        heldBack.clear();
+    }
+
+    @Override
+    public String toString() {
+        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + heldBack.size() + " held back";
+    }
+}

@@ -1,0 +1,207 @@
+package dev.rafthttp.sidecar.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Peers share the inbox. The test plays their streams and the node, on one thread. */
+class NodeInboxTest {
+    private static final int MESSAGES = 100;
+    private static final int BYTES = 1 << 20;
+
+    private final NodeInbox inbox = new NodeInbox(MESSAGES, BYTES);
+    private final Stream flood = new Stream(1);
+    private final Stream other = new Stream(2);
+
+    /** Numbers its messages, and stops while it is held back. */
+    private final class Stream {
+        private final MemberId peer;
+        private long sent;
+        private CompletionStage<Void> last = RaftCallback.TAKEN;
+
+        Stream(long peer) {
+            this.peer = new MemberId(peer);
+        }
+
+        boolean isHeldBack() {
+            return !last.toCompletableFuture().isDone();
+        }
+
+        void send(int size) {
+            last = inbox.put(message(peer, sent++, size), peer);
+        }
+
+        /** Sends at most so many messages. */
+        void send(int count, int size) {
+            for (int i = 0; i < count && !isHeldBack(); i++) {
+                send(size);
+            }
+        }
+
+        void fill(int size) {
+            send(Integer.MAX_VALUE, size);
+        }
+
+        List<Message> among(List<Message> messages) {
+            return messages.stream().filter(m -> m.getFrom() == peer.value()).toList();
+        }
+    }
+
+    private static Message message(MemberId from, long index, int size) {
+        return Message.newBuilder()
+                .setType(MessageType.MsgReadIndex)
+                .setFrom(from.value())
+                .setIndex(index)
+                .setContext(ByteString.copyFrom(new byte[size]))
+                .build();
+    }
+
+    private List<Message> take(int capacity) {
+        List<Message> taken = new ArrayList<>();
+        inbox.take(new NodeInbox.Batch() {
+            @Override
+            public int capacity() {
+                return capacity;
+            }
+
+            @Override
+            public void add(Message message) {
+                taken.add(message);
+            }
+        });
+        return taken;
+    }
+
+    private static long bytes(List<Message> messages) {
+        return messages.stream().mapToLong(Message::getSerializedSize).sum();
+    }
+
+    @Test
+    void shouldGiveOnePeerAllTheRoom() {
+        flood.fill(10);
+
+        assertThat(inbox.size()).isEqualTo(MESSAGES);
+        assertThat(inbox.status().heldBack()).isOne();
+        assertThat(take(1)).hasSize(1);
+        assertThat(flood.isHeldBack()).isFalse();
+    }
+
+    @Test
+    void shouldLetAMessagePassTheFloodOfAnotherPeer() {
+        flood.fill(1000);
+        take(1);
+        flood.fill(1000);
+        other.send(10);
+        assertThat(other.isHeldBack()).isTrue();
+
+        assertThat(other.among(take(1))).hasSize(1);
+        assertThat(other.isHeldBack()).isFalse();
+    }
+
+    @Test
+    void shouldCountAForwardedMessageForThePeerThatSentIt() {
+        for (int i = 0; i < MESSAGES; i++) {
+            inbox.put(message(other.peer, i, 1000), flood.peer);
+        }
+        take(1);
+        other.send(10);
+
+        assertThat(take(1)).containsExactly(message(other.peer, 0, 10));
+    }
+
+    /** With small messages the number is the bound that is reached, with large ones the bytes. */
+    @ParameterizedTest
+    @ValueSource(ints = {1000, 100_000})
+    void shouldGiveTheNodeAsManyBytesOfEachPeer(int size) {
+        List<Message> taken = new ArrayList<>();
+        for (int i = 0; i < 2000; i++) {
+            flood.fill(size);
+            other.fill(5000);
+            taken.addAll(take(10_000));
+        }
+
+        double ratio = (double) bytes(other.among(taken)) / bytes(flood.among(taken));
+        assertThat(ratio).isBetween(0.9, 1.1);
+    }
+
+    @Test
+    void shouldNotFavourAPeerWhoseQueueIsEmptyAfterEachMessage() {
+        other.fill(100);
+        take(1);
+        flood.send(50_000);
+        assertThat(flood.among(take(10_000))).hasSize(1);
+        flood.send(50_000);
+
+        assertThat(other.among(take(10_000))).hasSizeGreaterThan(MESSAGES / 2);
+    }
+
+    @Test
+    void shouldTakeAMessageAboveTheBoundWhileAnotherPeerKeepsTheInboxFull() {
+        flood.fill(1000);
+        take(1);
+        other.send(2 * BYTES);
+        flood.fill(1000);
+
+        assertThat(other.among(take(1))).hasSize(1);
+        assertThat(inbox.status().bytes()).isLessThan(BYTES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void shouldKeepTheBoundsAndTheOrderOfEachPeer(long seed) {
+        Random random = new Random(seed);
+        List<Stream> streams = IntStream.rangeClosed(1, 7).mapToObj(Stream::new).toList();
+        List<Message> taken = new ArrayList<>();
+        for (int step = 0; step < 3000; step++) {
+            Stream stream = streams.get(random.nextInt(streams.size()));
+            // As a post does, which may come while the stream is held back.
+            stream.send(random.nextInt(100));
+            stream.send(random.nextInt(20), 1 << random.nextInt(16));
+            if (random.nextBoolean()) {
+                taken.addAll(take(1 << random.nextInt(18)));
+            }
+            assertThat(inbox.size()).isLessThanOrEqualTo(MESSAGES);
+            assertThat(inbox.status().bytes()).isLessThanOrEqualTo(BYTES);
+            assertThat(inbox.isEmpty()).isEqualTo(inbox.size() == 0);
+        }
+        taken.addAll(take(Integer.MAX_VALUE));
+
+        assertThat(inbox.status()).isEqualTo(new NodeInbox.Status(0, 0, 0, taken.size(), 0));
+        for (Stream stream : streams) {
+            assertThat(stream.isHeldBack()).isFalse();
+            assertThat(stream.among(taken).stream().map(Message::getIndex).toList())
+                    .isEqualTo(LongStream.range(0, stream.sent).boxed().toList());
+        }
+    }
+
+    @Test
+    void shouldRefuseWhatIsHeldBackAndKeepWhatHasRoomWhenClosed() {
+        flood.fill(10);
+        other.send(10);
+        inbox.close();
+
+        for (Stream stream : List.of(flood, other)) {
+            CompletableFuture<Void> stage = stream.last.toCompletableFuture();
+            assertThatThrownBy(() -> stage.getNow(null)).hasCauseInstanceOf(RejectedExecutionException.class);
+        }
+        assertThatThrownBy(() -> other.send(10)).isInstanceOf(RejectedExecutionException.class);
+        assertThat(take(Integer.MAX_VALUE)).hasSize(MESSAGES);
+        assertThat(inbox.isEmpty()).isTrue();
+    }
+}
