@@ -1,5 +1,6 @@
 package dev.rafthttp.jetty;
 
+import dev.rafthttp.runtime.Yielder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,6 +36,7 @@ public final class ContentReader {
     private final Runnable available = Invocable.from(InvocationType.NON_BLOCKING, this::readAvailable);
     private final Runnable rest = this::readRest;
     private final AtomicReference<State> state = new AtomicReference<>(State.READING);
+    private final Yielder yielder = new Yielder();
 
     /** What the sink has not taken yet. Owned by the reading thread. */
     private Content.@Nullable Chunk left;
@@ -152,6 +154,10 @@ public final class ContentReader {
                 }
                 if (sink.dueBytes(chunk.remaining()) > turnBytes) {
                     break;
+                }
+                if (turnBytes > TURN_BYTES) {
+                    // Not on the selector's thread, for which other connections wait.
+                    yielder.before(chunk.remaining());
                 }
                 turn -= CHUNK_BYTES + chunk.remaining();
                 if (!sink.bytes(chunk.getByteBuffer())) {

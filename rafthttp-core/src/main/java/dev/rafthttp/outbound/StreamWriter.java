@@ -16,6 +16,7 @@ import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.runtime.Clock;
+import dev.rafthttp.runtime.Yielder;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Optional;
@@ -294,6 +295,7 @@ public final class StreamWriter extends LaneDrain {
         private final OutboundStream stream;
         private final FrameBuffer buffer = new FrameBuffer();
         private final Tally sent = new Tally(lane, ledger::sent);
+        private final Yielder yielder = new Yielder();
         private @Nullable ByteBuffer piece;
         private long startNanos;
         private int messages;
@@ -392,6 +394,7 @@ public final class StreamWriter extends LaneDrain {
         boolean write() {
             ByteBuffer out = Objects.requireNonNull(piece);
             piece = null;
+            yielder.before(out.remaining());
             return stream.write(out);
         }
 
