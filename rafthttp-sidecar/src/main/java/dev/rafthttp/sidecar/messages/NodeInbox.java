@@ -170,10 +170,11 @@ public final class NodeInbox {
     private void poll(long capacity, List<Message> some, List<CompletableFuture<Void>> admitted) {
         long room = capacity;
         while (room > 0 && !turns.isEmpty()) {
-            PeerQueue queue = turns.remove();
+            // The queue stays among the turns, so that it is not lost if memory runs out below.
+            PeerQueue queue = turns.element();
             turn = queue.turn();
             if (queue.isEmpty()) {
-                queues.remove(queue.peer());
+                queues.remove(turns.remove().peer());
                 continue;
             }
             if (queue.size() == 0) {
@@ -181,13 +182,14 @@ public final class NodeInbox {
                 admit(queue, admitted);
             }
             long before = queue.bytes();
-            some.add(queue.remove());
+            Message message = queue.remove();
             long weight = before - queue.bytes();
-            turns.add(queue);
+            turns.add(turns.remove());
             messages--;
             bytes -= weight;
             taken++;
             room -= weight + Long.BYTES;
+            some.add(message);
         }
     }
 
@@ -215,7 +217,7 @@ public final class NodeInbox {
 
     private void admit(PeerQueue queue, List<CompletableFuture<Void>> admitted) {
         long before = queue.bytes();
-        admitted.add(queue.admit());
+        queue.admit(admitted);
         heldBack--;
         messages++;
         bytes += queue.bytes() - before;

@@ -70,11 +70,11 @@ final class PeerQueue {
         return first == null ? null : first.message;
     }
 
-    /** Gives room to the first message that is held back. Returns its stage. */
-    CompletableFuture<Void> admit() {
+    /** Gives room to the first message that is held back. Adds its stage to a list. */
+    void admit(List<CompletableFuture<Void>> stages) {
+        stages.add(heldBack.element().taken);
         HeldBack first = heldBack.remove();
         add(first.message, DecodedSize.weight(first.message));
-        return first.taken;
     }
 
     /** Removes the first message, which must have room. */

@@ -114,6 +114,19 @@ class NodeInboxTest {
         assertThat(other.isHeldBack()).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1000, 100_000})
+    void shouldLeaveTheFreedRoomToAPeerThatHasLessThanItsShare(int size) {
+        flood.fill(size);
+        other.fill(size);
+
+        take(5 * size);
+
+        assertThat(flood.isHeldBack()).isTrue();
+        other.send(size);
+        assertThat(other.isHeldBack()).isFalse();
+    }
+
     @Test
     void shouldCountAForwardedMessageForThePeerThatSentIt() {
         for (int i = 0; i < MESSAGES; i++) {
