@@ -15,11 +15,6 @@ import org.jspecify.annotations.Nullable;
  * time than the content. The data is copied once, from the buffer into an array of its own.
  */
 final class EntryReader {
-    private static final int TYPE_TAG = Entry.TYPE_FIELD_NUMBER << 3;
-    private static final int TERM_TAG = Entry.TERM_FIELD_NUMBER << 3;
-    private static final int INDEX_TAG = Entry.INDEX_FIELD_NUMBER << 3;
-    private static final int DATA_TAG = Entry.DATA_FIELD_NUMBER << 3 | 2;
-
     private static final int GROUP_BITS = 7;
     private static final int GROUP_MASK = 0x7F;
 
@@ -45,16 +40,16 @@ final class EntryReader {
         in = buffer;
         at = from;
         end = from + length;
-        if (comes(TYPE_TAG)) {
+        if (comes(EntryTags.TYPE)) {
             setType(varint());
         }
-        if (comes(TERM_TAG)) {
+        if (comes(EntryTags.TERM)) {
             builder.setTerm(varint());
         }
-        if (comes(INDEX_TAG)) {
+        if (comes(EntryTags.INDEX)) {
             builder.setIndex(varint());
         }
-        if (comes(DATA_TAG)) {
+        if (comes(EntryTags.DATA)) {
             setData(varint());
         }
         Entry entry = at == end ? builder.buildPartial() : null;
@@ -63,7 +58,7 @@ final class EntryReader {
         return entry;
     }
 
-    private boolean comes(int tag) {
+    private boolean comes(byte tag) {
         if (at < end && in.get(at) == tag) {
             at++;
             return true;

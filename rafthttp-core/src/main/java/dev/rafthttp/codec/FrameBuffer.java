@@ -159,18 +159,24 @@ public final class FrameBuffer {
      */
     void putEntry(Entry entry, int size) {
         room(size < REFERENCE_BYTES ? size : ENTRY_HEAD_BYTES);
+        // In local variables, which the compiler keeps in registers.
+        byte[] to = array;
+        int at = position;
         if (entry.hasType()) {
-            putField(Entry.TYPE_FIELD_NUMBER, entry.getType().getNumber());
+            at = putField(to, at, EntryTags.TYPE, entry.getType().getNumber());
         }
         if (entry.hasTerm()) {
-            putField(Entry.TERM_FIELD_NUMBER, entry.getTerm());
+            at = putField(to, at, EntryTags.TERM, entry.getTerm());
         }
         if (entry.hasIndex()) {
-            putField(Entry.INDEX_FIELD_NUMBER, entry.getIndex());
+            at = putField(to, at, EntryTags.INDEX, entry.getIndex());
         }
+        ByteString data = entry.getData();
         if (entry.hasData()) {
-            putData(entry.getData());
+            at = putField(to, at, EntryTags.DATA, data.size());
         }
+        position = at;
+        putBytes(data);
         if (mayHaveUnknownFields(entry)) {
             putBytes(entry.getUnknownFields().toByteString());
         }
@@ -185,24 +191,17 @@ public final class FrameBuffer {
         return entry.getUnknownFields() != UnknownFieldSet.getDefaultInstance();
     }
 
-    private void putField(int number, long value) {
-        putVarint((long) number << 3);
-        putVarint(value);
-    }
-
-    private void putData(ByteString data) {
-        putVarint(Entry.DATA_FIELD_NUMBER << 3 | 2);
-        putVarint(data.size());
-        putBytes(data);
-    }
-
-    private void putVarint(long value) {
+    /** Puts a tag and a varint, and returns the index behind them. */
+    private static int putField(byte[] to, int from, byte tag, long value) {
+        int at = from;
+        to[at++] = tag;
         long left = value;
         while ((left & ~GROUP_MASK) != 0) {
-            array[position++] = (byte) (left & GROUP_MASK | MORE_GROUPS);
+            to[at++] = (byte) (left | MORE_GROUPS);
             left >>>= GROUP_BITS;
         }
-        array[position++] = (byte) left;
+        to[at++] = (byte) left;
+        return at;
     }
 
     private void putBytes(ByteString bytes) {

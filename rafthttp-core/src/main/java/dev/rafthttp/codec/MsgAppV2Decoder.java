@@ -66,7 +66,7 @@ public final class MsgAppV2Decoder extends AtomDecoder {
         return switch (expected) {
             case TYPE -> type(out);
             case ENTRY_COUNT -> entryCount();
-            case ENTRY_LENGTH -> entryLength();
+            case ENTRY_LENGTH -> entries();
             case ENTRY -> entry();
             case COMMIT -> commit(out);
             case MESSAGE_LENGTH -> messageLength();
@@ -98,30 +98,37 @@ public final class MsgAppV2Decoder extends AtomDecoder {
         return true;
     }
 
-    private boolean entryLength() {
-        if (!hasLong()) {
-            return false;
+    /** Reads entries for as long as they are ordinary and whole, in one step, because a frame may have many. */
+    private boolean entries() {
+        while (expected == Expected.ENTRY_LENGTH) {
+            if (!hasLong()) {
+                return false;
+            }
+            length = checkedLength("entry", takeLong(), entryCount * Long.BYTES + entryBytes);
+            entryBytes += length;
+            Entry next = entryInPlace(length, entryReader);
+            if (next == null) {
+                expected = Expected.ENTRY;
+            } else {
+                becomes(DecodedSize.ENTRY_BYTES + DecodedSize.DATA_BYTES + length);
+                add(next);
+            }
         }
-        length = checkedLength("entry", takeLong(), entryCount * Long.BYTES + entryBytes);
-        entryBytes += length;
-        expected = Expected.ENTRY;
         return true;
     }
 
     private boolean entry() {
-        Entry next = entryInPlace(length, entryReader);
-        if (next != null) {
-            becomes(DecodedSize.ENTRY_BYTES + DecodedSize.DATA_BYTES + length);
-        } else {
-            if (!merge(length, entry, true)) {
-                return false;
-            }
-            next = entry.buildPartial();
-            entry.clear();
+        if (!merge(length, entry, true)) {
+            return false;
         }
+        add(entry.buildPartial());
+        entry.clear();
+        return true;
+    }
+
+    private void add(Entry next) {
         entries.add(next);
         expectEntryOrCommit();
-        return true;
     }
 
     private void expectEntryOrCommit() {
