@@ -4,6 +4,7 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.jetty.DirectBody;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.outbound.OutboundStream;
 import dev.rafthttp.outbound.StreamSink;
@@ -15,8 +16,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpHeader;
@@ -43,7 +44,7 @@ final class PushStream implements DialledStream, StreamSink {
     private final URI url;
     private final Listener listener;
     private final AnswerText refusal = new AnswerText();
-    private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
+    private final DirectBody body;
     private final WriteCallback writeCallback = new WriteCallback();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -64,8 +65,9 @@ final class PushStream implements DialledStream, StreamSink {
         this.listener = listener;
         String path = type == StreamType.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
         AcknowledgementReader acknowledgements = new AcknowledgementReader(this::acknowledged);
-        request = new AbortableRequest(http.newRequest(url)
-                .tag(peer.id())
+        Request post = http.newRequest(url);
+        body = new DirectBody(post);
+        request = new AbortableRequest(post.tag(peer.id())
                 .method(HttpMethod.POST)
                 .path(path)
                 .headers(headers)
@@ -170,12 +172,12 @@ final class PushStream implements DialledStream, StreamSink {
     @Override
     public void write(ByteBuffer piece, WriteCompletion completion) {
         writeCallback.completion = completion;
-        body.write(false, piece, writeCallback);
+        body.write(piece, writeCallback);
     }
 
     @Override
     public void end() {
-        body.close();
+        body.end();
     }
 
     /**

@@ -23,7 +23,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *   <li>On loopback and on fast networks, writes complete at once, and no batches would form. A lane that was written
  *       less than {@link #BUSY_WITHIN_NANOS} ago is therefore left to the drainers. While they wake up, messages
  *       gather.
- *   <li>A sender writes at most {@link #SENDER_BATCHES} batches. Then the drainers take over.
+ *   <li>A sender writes at most {@link #SENDER_BATCHES} batches, and a thread that has completed a write
+ *       {@link #SELECTOR_BATCHES}. Then the drainers take over.
  *   <li>The peer closes a stream that is silent. So if the drainers do not reach a lane in time, the timer's thread writes one
  *       batch.
  * </ul>
@@ -58,6 +59,9 @@ abstract class LaneDrain {
 
     /** How many of them a drainer may write before it drains the next lane. While many lanes wait, it writes one. */
     public static final int BATCHES = 8;
+
+    /** How many of them the thread may write that has completed a write. It is a selector, for which others wait. */
+    static final int SELECTOR_BATCHES = 1;
 
     private final StreamType type;
     private final Clock clock;

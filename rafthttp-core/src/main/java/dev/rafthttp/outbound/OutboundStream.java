@@ -156,7 +156,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     @Override
     public void succeeded() {
-        completed(LaneDrain.BATCHES);
+        completed(LaneDrain.SELECTOR_BATCHES);
     }
 
     @Override

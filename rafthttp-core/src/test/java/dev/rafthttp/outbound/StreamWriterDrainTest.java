@@ -90,6 +90,18 @@ class StreamWriterDrainTest {
     }
 
     @Test
+    void shouldLeaveABacklogToTheExecutorAfterOneBatchWhenAWriteCompletes() {
+        bench.attach(sink.completeWhenTold());
+        List<Message> backlog = backlogOfBatches(10);
+
+        sink.completeAtOnce().succeed();
+
+        assertWritten(sink, backlog.subList(0, 2));
+        bench.surroundings.executor.runAll();
+        assertWritten(sink, backlog);
+    }
+
+    @Test
     void shouldWriteFourBatchesAtTheMostWhenTheSenderDrainsABacklog() {
         List<Message> backlog = backlogOfBatches(10);
 
