@@ -7,12 +7,10 @@ import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.jetty.DirectBody;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.outbound.OutboundStream;
-import dev.rafthttp.outbound.StreamSink;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Failures;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -24,7 +22,6 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpHeaderValue;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * One stream of the push dialect, from the dial to the end. This member's frames are the request's body, the peer's
  * acknowledgements are the answer's body.
  *
- * <p>Jetty's threads call it, one at a time for the answer. The lane's writer writes. It ends exactly once.
+ * <p>Jetty's threads call it, one at a time for the answer. The lane's writer writes to its {@link DirectBody}. It ends exactly once.
  */
-final class PushStream implements DialledStream, StreamSink {
+final class PushStream implements DialledStream {
     private static final Logger LOG = LoggerFactory.getLogger(PushStream.class);
 
     private final PeerEnvironment environment;
@@ -45,7 +42,6 @@ final class PushStream implements DialledStream, StreamSink {
     private final Listener listener;
     private final AnswerText refusal = new AnswerText();
     private final DirectBody body;
-    private final WriteCallback writeCallback = new WriteCallback();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
     private final AbortableRequest request;
@@ -66,7 +62,7 @@ final class PushStream implements DialledStream, StreamSink {
         String path = type == StreamType.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
         AcknowledgementReader acknowledgements = new AcknowledgementReader(this::acknowledged);
         Request post = http.newRequest(url);
-        body = new DirectBody(post);
+        body = new DirectBody(post, this::close);
         request = new AbortableRequest(post.tag(peer.id())
                 .method(HttpMethod.POST)
                 .path(path)
@@ -103,7 +99,7 @@ final class PushStream implements DialledStream, StreamSink {
     private void answered(Response response) {
         if (response.getStatus() == HttpStatus.OK_200 && closeCause.get() == null) {
             noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
-            attached = peer.attach(type, this, true);
+            attached = peer.attach(type, body, true);
             Throwable cause = closeCause.get();
             if (cause == null) {
                 listener.opened();
@@ -169,17 +165,6 @@ final class PushStream implements DialledStream, StreamSink {
                         : RefusedAnswer.ofStream(peer.id(), url, result, refusal));
     }
 
-    @Override
-    public void write(ByteBuffer piece, WriteCompletion completion) {
-        writeCallback.completion = completion;
-        body.write(piece, writeCallback);
-    }
-
-    @Override
-    public void end() {
-        body.end();
-    }
-
     /**
      * Lets the peer take what is under way, and then ends the stream. Does nothing if the peer has not accepted it. Any
      * thread, any number of times.
@@ -207,33 +192,5 @@ final class PushStream implements DialledStream, StreamSink {
         Throwable cause = closeCause.get();
         return "push stream to " + url + (attached == null ? ", dialled" : ", accepted")
                 + (cause == null ? "" : ", closed: " + cause.getMessage());
-    }
-
-    /** Passes Jetty's callback on. All writes of a stream share it, because at most one is under way. */
-    private static final class WriteCallback implements Callback {
-        private volatile @Nullable WriteCompletion completion;
-
-        @Override
-        public void succeeded() {
-            take().succeeded();
-        }
-
-        @Override
-        public void failed(Throwable cause) {
-            take().failed(cause);
-        }
-
-        @Override
-        public InvocationType getInvocationType() {
-            return InvocationType.NON_BLOCKING;
-        }
-
-        private WriteCompletion take() {
-            WriteCompletion taken = completion;
-            if (taken == null) {
-                throw new IllegalStateException("a write completed, but none was under way");
-            }
-            return taken;
-        }
     }
 }

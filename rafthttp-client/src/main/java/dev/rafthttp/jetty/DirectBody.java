@@ -1,9 +1,12 @@
 package dev.rafthttp.jetty;
 
 import dev.rafthttp.Protocol;
+import dev.rafthttp.outbound.StreamSink;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.io.Connection;
@@ -13,63 +16,64 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a long request of HTTP/1.1. It writes its chunks (RFC 9112, section 7.1) directly to the request's
- * connection, and not through the queue and the state machines of Jetty's client; docs/adr/0041. To Jetty the body is
- * empty: Jetty writes the head, and after {@link #end} the last chunk.
+ * The body of a request that is a stream. It writes each piece as a chunk (RFC 9112, section 7.1) directly to the
+ * request's connection, and not through the queue and the state machines of Jetty's client; docs/adr/0041. To Jetty the
+ * body is empty: Jetty writes the head, and after {@link #end} the last chunk.
  *
- * <p>One thread at a time writes or ends the body. Any thread may call {@link #fail}. Nothing blocks.
+ * <p>One thread at a time writes or ends the body. Any thread may close it or let it fail. Nothing blocks.
  */
-public final class DirectBody implements Request.Content {
+public final class DirectBody implements StreamSink, Request.Content {
     private static final byte[] LINE_END = {'\r', '\n'};
     private static final HexFormat HEX = HexFormat.of();
     private static final int DIGIT_BITS = 4;
     private static final int MOST_DIGITS = Integer.SIZE / DIGIT_BITS;
 
     private final Request request;
+    private final Consumer<Throwable> abort;
     private final AsyncRequestContent empty = new AsyncRequestContent(Protocol.OCTETS);
 
-    /** Completed when Jetty asks for content. Until then the head, or the wait for {@code 100 Continue}, is not over. */
+    /** Completed when Jetty asks for content. By then it has written the head, and has read {@code 100 Continue}. */
     private final CompletableFuture<EndPoint> connection = new CompletableFuture<>();
 
-    // They belong to the write under way.
+    // All writes share these, because at most one is under way.
     private final ByteBuffer head = ByteBuffer.allocate(MOST_DIGITS + LINE_END.length);
     private final ByteBuffer tail = ByteBuffer.wrap(LINE_END);
-
-    /** @param request the request to which the caller gives this body. It must use HTTP/1.1 */
-    public DirectBody(Request request) {
-        this.request = request;
-    }
+    private final WriteCallback written = new WriteCallback();
 
     /**
-     * Writes one chunk. The caller waits for the callback before it writes again.
-     *
-     * @param bytes belong to this body until the callback is called. If there are none, nothing is written
-     * @param written called once, possibly within this call: the operating system has all bytes, or the request has
-     *     failed
+     * @param request the request to which the caller gives this body. It must use HTTP/1.1
+     * @param abort aborts the request when the stream is closed. Jetty then closes the connection
      */
-    public void write(ByteBuffer bytes, Callback written) {
-        if (!bytes.hasRemaining()) {
-            // A chunk without bytes would end the body.
-            written.succeeded();
-        } else if (connection.isDone() && !connection.isCompletedExceptionally()) {
-            write(connection.join(), bytes, written);
-        } else {
-            writeLater(bytes, written);
-        }
+    public DirectBody(Request request, Consumer<Throwable> abort) {
+        this.request = request;
+        this.abort = abort;
     }
 
-    private void writeLater(ByteBuffer bytes, Callback written) {
+    // For the lane's writer.
+
+    @Override
+    public void write(ByteBuffer piece, WriteCompletion completion) {
+        if (!piece.hasRemaining()) {
+            // A chunk without bytes would end the body.
+            completion.succeeded();
+            return;
+        }
+        written.completion = completion;
+        if (connection.isDone() && !connection.isCompletedExceptionally()) {
+            writeChunk(connection.join(), piece);
+            return;
+        }
         connection.whenComplete((ready, failure) -> {
             if (failure == null) {
-                write(ready, bytes, written);
+                writeChunk(ready, piece);
             } else {
-                written.failed(failure);
+                completion.failed(failure);
             }
         });
     }
 
-    private void write(EndPoint to, ByteBuffer bytes, Callback written) {
-        to.write(written, headOf(bytes.remaining()), bytes, tail.rewind());
+    private void writeChunk(EndPoint to, ByteBuffer piece) {
+        to.write(written, headOf(piece.remaining()), piece, tail.rewind());
     }
 
     /** The line before a chunk: its size in hexadecimal digits. */
@@ -82,21 +86,17 @@ public final class DirectBody implements Request.Content {
         return head.put(LINE_END).flip();
     }
 
-    /** Ends the body properly. Call at most once, while no write is under way, and write no more. */
+    @Override
     public void end() {
         empty.close();
     }
 
-    /**
-     * Fails the request, and a write that waits for its head. A write under way fails when Jetty closes the connection.
-     */
     @Override
-    public void fail(Throwable cause) {
-        connection.completeExceptionally(cause);
-        empty.fail(cause);
+    public void close(Throwable cause) {
+        abort.accept(cause);
     }
 
-    // The rest is for Jetty.
+    // For Jetty.
 
     @Override
     public String getContentType() {
@@ -114,8 +114,35 @@ public final class DirectBody implements Request.Content {
         connection.complete(((Connection) request.getConnection()).getEndPoint());
     }
 
+    /** Fails a write that waits for the connection. A write under way fails when Jetty closes the connection. */
+    @Override
+    public void fail(Throwable cause) {
+        connection.completeExceptionally(cause);
+        empty.fail(cause);
+    }
+
     @Override
     public String toString() {
-        return "direct body of " + request.getURI();
+        return "body of " + request.getMethod() + " " + request.getURI();
+    }
+
+    /** Passes Jetty's callback on. */
+    private static final class WriteCallback implements Callback {
+        private volatile @Nullable WriteCompletion completion;
+
+        @Override
+        public void succeeded() {
+            Objects.requireNonNull(completion).succeeded();
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            Objects.requireNonNull(completion).failed(cause);
+        }
+
+        @Override
+        public InvocationType getInvocationType() {
+            return InvocationType.NON_BLOCKING;
+        }
     }
 }

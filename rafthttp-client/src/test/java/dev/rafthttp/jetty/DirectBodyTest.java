@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.outbound.StreamSink.WriteCompletion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -15,7 +16,6 @@ import java.util.concurrent.ExecutionException;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Result;
-import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,6 @@ class DirectBodyTest {
 
     private final HttpClient http = new HttpClient();
     private final CompletableFuture<Result> result = new CompletableFuture<>();
-    private Request request;
     private DirectBody body;
     private Socket server;
 
@@ -39,8 +38,8 @@ class DirectBodyTest {
     void sendHead() throws Exception {
         http.start();
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            request = http.POST("http://127.0.0.1:" + listener.getLocalPort());
-            body = new DirectBody(request);
+            Request request = http.POST("http://127.0.0.1:" + listener.getLocalPort());
+            body = new DirectBody(request, request::abort);
             request.headers(fields -> fields.put("Expect", "100-continue"))
                     .body(body)
                     .send(result::complete);
@@ -101,11 +100,11 @@ class DirectBodyTest {
     }
 
     @Test
-    void shouldFailAWriteThatWaitsAndAllLaterOnesWhenTheRequestIsAborted() throws Exception {
+    void shouldFailAWriteThatWaitsAndAllLaterOnesWhenItIsClosed() throws Exception {
         CompletableFuture<Void> waiting = write("abc");
         IOException cause = new IOException("given up");
 
-        request.abort(cause);
+        body.close(cause);
 
         assertThat(waiting)
                 .failsWithin(PATIENCE)
@@ -116,13 +115,13 @@ class DirectBodyTest {
     }
 
     @Test
-    void shouldFailAWriteUnderWayWhenTheRequestIsAborted() throws Exception {
+    void shouldFailAWriteUnderWayWhenItIsClosed() throws Exception {
         answer("100 Continue");
         assertThat(write("abc")).succeedsWithin(PATIENCE);
         CompletableFuture<Void> underWay = write(ByteBuffer.allocate(TOO_MANY_BYTES));
         assertThat(underWay).isNotDone();
 
-        request.abort(new IOException("given up"));
+        body.close(new IOException("given up"));
 
         assertThat(underWay).failsWithin(PATIENCE).withThrowableOfType(ExecutionException.class);
     }
@@ -132,7 +131,19 @@ class DirectBodyTest {
     }
 
     private CompletableFuture<Void> write(ByteBuffer bytes) {
-        return Callback.Completable.with(written -> body.write(bytes, written));
+        CompletableFuture<Void> written = new CompletableFuture<>();
+        body.write(bytes, new WriteCompletion() {
+            @Override
+            public void succeeded() {
+                written.complete(null);
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                written.completeExceptionally(cause);
+            }
+        });
+        return written;
     }
 
     private void answer(String status) throws IOException {
