@@ -4,7 +4,6 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
-import dev.rafthttp.jetty.DirectBody;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.outbound.OutboundStream;
 import dev.rafthttp.peer.Peer;

@@ -1,4 +1,4 @@
-package dev.rafthttp.jetty;
+package dev.rafthttp.client;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;

@@ -1,4 +1,4 @@
-package dev.rafthttp.jetty;
+package dev.rafthttp.client;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.outbound.StreamSink;
@@ -13,6 +13,7 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread at a time writes or ends the body. Any thread may close it or let it fail. Nothing blocks.
  */
-public final class DirectBody implements StreamSink, Request.Content {
+final class DirectBody implements StreamSink, Request.Content {
     private static final byte[] LINE_END = {'\r', '\n'};
     private static final HexFormat HEX = HexFormat.of();
     private static final int DIGIT_BITS = 4;
@@ -38,13 +39,17 @@ public final class DirectBody implements StreamSink, Request.Content {
     // All writes share these, because at most one is under way.
     private final ByteBuffer head = ByteBuffer.allocate(MOST_DIGITS + LINE_END.length);
     private final ByteBuffer tail = ByteBuffer.wrap(LINE_END);
-    private final WriteCallback written = new WriteCallback();
+    private volatile @Nullable WriteCompletion underWay;
+    private final Callback written = Callback.from(
+            InvocationType.NON_BLOCKING,
+            () -> Objects.requireNonNull(underWay).succeeded(),
+            cause -> Objects.requireNonNull(underWay).failed(cause));
 
     /**
      * @param request the request to which the caller gives this body. It must use HTTP/1.1
      * @param abort aborts the request when the stream is closed. Jetty then closes the connection
      */
-    public DirectBody(Request request, Consumer<Throwable> abort) {
+    DirectBody(Request request, Consumer<Throwable> abort) {
         this.request = request;
         this.abort = abort;
     }
@@ -58,7 +63,7 @@ public final class DirectBody implements StreamSink, Request.Content {
             completion.succeeded();
             return;
         }
-        written.completion = completion;
+        underWay = completion;
         if (connection.isDone() && !connection.isCompletedExceptionally()) {
             writeChunk(connection.join(), piece);
             return;
@@ -124,25 +129,5 @@ public final class DirectBody implements StreamSink, Request.Content {
     @Override
     public String toString() {
         return "body of " + request.getMethod() + " " + request.getURI();
-    }
-
-    /** Passes Jetty's callback on. */
-    private static final class WriteCallback implements Callback {
-        private volatile @Nullable WriteCompletion completion;
-
-        @Override
-        public void succeeded() {
-            Objects.requireNonNull(completion).succeeded();
-        }
-
-        @Override
-        public void failed(Throwable cause) {
-            Objects.requireNonNull(completion).failed(cause);
-        }
-
-        @Override
-        public InvocationType getInvocationType() {
-            return InvocationType.NON_BLOCKING;
-        }
     }
 }
