@@ -6,13 +6,14 @@ import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Catches and logs everything that a relay's coupler throws. If the coupler throws while it decides about a stream, the
- * stream is refused. Only what {@link #dialsByItself} and {@link #announcedVersion} throw is passed on: then the peer
- * is not added, or the stream is not opened. Any thread.
+ * stream is refused. Only what {@link #dialsByItself}, {@link #announcedVersion} and {@link #whenReadable} throw is
+ * passed on: then the peer is not added, or the stream fails. Any thread.
  */
 public final class GuardedCoupler implements StreamCoupler {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedCoupler.class);
@@ -71,6 +72,11 @@ public final class GuardedCoupler implements StreamCoupler {
     @Override
     public void opened(MemberId peer, StreamType type, Direction direction) {
         run(peer, type, () -> coupler.opened(peer, type, direction));
+    }
+
+    @Override
+    public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
+        return coupler.whenReadable(peer, type);
     }
 
     @Override

@@ -6,6 +6,8 @@ import dev.rafthttp.error.Reopening;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Follows a transport's streams, and may decide which are accepted and when they are dialled. A relay needs this: each
@@ -62,6 +64,16 @@ public interface StreamCoupler {
 
     /** A stream is open. */
     default void opened(MemberId peer, StreamType type, Direction direction) {}
+
+    /**
+     * Decides when a stream of the peer is first read. Called once per stream, after {@link #opened}. While the stream waits it
+     * does not time out, so a coupler that never completes the stage must close the stream.
+     *
+     * @return a stage that completes normally when the stream may be read
+     */
+    default CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /**
      * A stream has closed. It may have closed before {@link #opened} was called.

@@ -15,6 +15,7 @@ import dev.rafthttp.runtime.Clock;
 import dev.rafthttp.runtime.Failures;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -80,9 +81,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         CLOSED
     }
 
-    // The next five belong to the reading thread.
+    // The next six belong to the reading thread.
 
     private final Tally received;
+
+    /** Completed when the coupler lets the stream be read; null before the first bytes. */
+    private @Nullable CompletableFuture<Void> readable;
 
     /** Whether Raft is being called. It stays true if Raft threw an exception. */
     private boolean withRaft;
@@ -149,7 +153,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         receiving = true;
         begin();
         failIfClosed();
-        if (held || !turn.take(this)) {
+        if (!isReadable() || held || !turn.take(this)) {
             return false;
         }
         try {
@@ -167,6 +171,18 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         waitingSinceNanos = clock.nanoTime();
         receiving = false;
         return true;
+    }
+
+    /** Asks the coupler once. If it lets the stream wait, the reader is resumed later. */
+    private boolean isReadable() {
+        if (readable == null) {
+            readable = ledger.whenReadable(type).toCompletableFuture();
+        }
+        if (readable.isDone()) {
+            return true;
+        }
+        readable.thenRun(this::resume);
+        return false;
     }
 
     /** As {@link FrameDecoder#dueBytes}, for the next call of {@link #receive}. Called by the reading thread. */

@@ -28,6 +28,7 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -397,6 +398,11 @@ public class PeerLedger {
     /** A stream that the peer writes is open. */
     public void begun(StreamType type) {
         coupler.opened(peer, type, Direction.INBOUND);
+    }
+
+    /** As {@link StreamCoupler#whenReadable}. */
+    public CompletionStage<Void> whenReadable(StreamType type) {
+        return coupler.whenReadable(peer, type);
     }
 
     /** An accepted stream that the peer writes has closed. */

@@ -11,12 +11,16 @@ import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.Surroundings;
+import dev.rafthttp.inbound.InboundStream;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +31,7 @@ class StreamEventsTest {
     private final Surroundings surroundings = new Surroundings();
     private final List<String> events = new CopyOnWriteArrayList<>();
     private volatile Runnable whileOpening = () -> {};
+    private CompletableFuture<Void> readable = CompletableFuture.completedFuture(null);
     private final Peer peer = peer();
 
     private Peer peer() {
@@ -36,6 +41,11 @@ class StreamEventsTest {
             public void opened(MemberId peer, StreamType type, Direction direction) {
                 whileOpening.run();
                 events.add("opened");
+            }
+
+            @Override
+            public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
+                return readable;
             }
 
             @Override
@@ -57,6 +67,31 @@ class StreamEventsTest {
 
     private StreamReceiver accept() {
         return peer.accept(StreamType.MESSAGE, new ScriptedInbound(), Duration.ofSeconds(3));
+    }
+
+    @Test
+    void shouldNotReadAStreamBeforeTheCouplerAllowsIt() {
+        readable = new CompletableFuture<>();
+        InboundStream connection = new InboundStream() {
+            @Override
+            public void resume() {
+                events.add("resumed");
+            }
+
+            @Override
+            public void close(Throwable cause) {}
+        };
+        StreamReceiver receiver = peer.accept(StreamType.MESSAGE, connection, Duration.ofSeconds(3));
+        ByteBuffer frames = PeerBench.frames(heartbeat(1));
+
+        assertThat(receiver.receive(frames)).isFalse();
+        assertThat(surroundings.raft.processed()).isEmpty();
+
+        readable.complete(null);
+
+        assertThat(events).containsExactly("opened", "resumed");
+        assertThat(receiver.receive(frames)).isTrue();
+        assertThat(surroundings.raft.processed()).hasSize(1);
     }
 
     @Test

@@ -5,7 +5,11 @@ import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.error.Reopening;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,9 @@ import org.slf4j.LoggerFactory;
  *   beside the reader B asks at A's front, waits     the other relay's push is accepted then; its first byte is B's answer
  *   beside the writer dialled, again and again       dialled when the sink is open
  * </pre>
+ *
+ * <p>An accepted sink is attached a moment later, perhaps by another thread. The source is {@linkplain #whenAttached not read}
+ * until then, because its messages would have no route.
  *
  * <h2>New certificates</h2>
  *
@@ -58,6 +65,7 @@ final class Coupling {
     private final AtomicInteger waiting = new AtomicInteger();
 
     // Owned by the thread that handles events.
+    private final List<CompletableFuture<Void>> unread = new ArrayList<>();
     private State state = State.IDLE;
     private @Nullable StreamRequest asked;
     private boolean sinkOpen;
@@ -252,6 +260,24 @@ final class Coupling {
         });
     }
 
+    /** Completes when both halves are open. If the sink does not open in time, the source is closed instead. */
+    CompletionStage<Void> whenAttached() {
+        CompletableFuture<Void> readable = new CompletableFuture<>();
+        act(() -> {
+            unread.add(readable);
+            if (!attached) {
+                timer.after(REOPENING, () -> act(() -> giveUpOnSink(readable)));
+            }
+        });
+        return readable;
+    }
+
+    private void giveUpOnSink(CompletableFuture<Void> readable) {
+        if (unread.remove(readable) && state == State.OPEN) {
+            closeBoth(new PeerUnreachableException("the stream to the reader of " + link + " has not opened"));
+        }
+    }
+
     /** The source, which the relay dialled, has not been accepted. */
     void sourceRefused(RaftTransportException cause) {
         act(() -> {
@@ -387,6 +413,9 @@ final class Coupling {
             Throwable cause = end;
             attached = false;
             listener.detached(link, cause == null ? new PeerUnreachableException("closed") : cause);
+        }
+        while (attached && !unread.isEmpty()) {
+            unread.remove(0).complete(null);
         }
     }
 

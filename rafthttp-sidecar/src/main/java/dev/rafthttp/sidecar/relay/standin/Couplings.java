@@ -9,6 +9,8 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -157,6 +159,13 @@ final class Couplings {
             } else {
                 tell(sink(peer, type), Coupling::sinkOpened);
             }
+        }
+
+        @Override
+        public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
+            Coupling coupling = couplings.get(source(peer, type));
+            // Without a coupling a member has been removed, which closes its streams.
+            return coupling == null ? new CompletableFuture<>() : coupling.whenAttached();
         }
 
         @Override

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -126,6 +127,36 @@ class CouplingTest {
         coupling.sourceOpened();
 
         assertDone("accept b");
+    }
+
+    @Test
+    void shouldLetTheSourceBeReadOnlyWhenTheSinkIsAttached() {
+        Coupling coupling = alone();
+        coupling.sinkAsked(request("b"));
+        coupling.sourceOpened();
+
+        CompletionStage<Void> readable = coupling.whenAttached();
+        assertThat(readable).isNotDone();
+
+        coupling.sinkOpened();
+        assertThat(readable).isCompleted();
+        timers.remove().run();
+        assertDone("dial source", "accept b");
+        assertThat(coupling.whenAttached()).isCompleted();
+    }
+
+    @Test
+    void shouldCloseAnUnreadSourceWhenTheSinkNeverAttaches() {
+        Coupling coupling = alone();
+        coupling.sinkAsked(request("b"));
+        coupling.sourceOpened();
+        CompletionStage<Void> readable = coupling.whenAttached();
+        log.clear();
+
+        timers.remove().run();
+
+        assertDone("close sink", "close source");
+        assertThat(readable).isNotDone();
     }
 
     @Test

@@ -123,6 +123,29 @@ class CouplingsTest {
     }
 
     @Test
+    void shouldNotLetAnUplinkBeReadBeforeTheLocalMembersStreamIsAttached() {
+        StreamCoupler ofB = couplings.of(Relays.B);
+        StreamCoupler.StreamRequest request = new StreamCoupler.StreamRequest() {
+            @Override
+            public void accept() {}
+
+            @Override
+            public void refuse(RaftTransportException cause) {
+                throw cause;
+            }
+        };
+        ofB.requested(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);
+        ofA.requested(Relays.B, StreamType.MSGAPP, Direction.INBOUND, request);
+        ofA.opened(Relays.B, StreamType.MSGAPP, Direction.INBOUND);
+
+        CompletionStage<Void> readable = ofA.whenReadable(Relays.B, StreamType.MSGAPP);
+        assertThat(readable).isNotDone();
+
+        ofB.opened(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND);
+        assertThat(readable).isCompleted();
+    }
+
+    @Test
     void shouldDialAgainAndAgainWhenTheMemberIsOnlyAway() {
         couplings.met(Relays.A, Relays.B);
         dials.clear();
