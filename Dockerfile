@@ -6,23 +6,23 @@ ARG BASE_IMAGE=eclipse-temurin:17-jre
 ARG BUILD_IMAGE=maven:3-eclipse-temurin-17
 
 FROM ${BUILD_IMAGE} AS unpacked
-# packaged: take the archive that mvn package -pl rafthttp-dist -am has made; then BUILD_IMAGE needs only a shell and tar.
+# packaged: take the archive that mvn package -pl apps/dist -am has made; then BUILD_IMAGE needs only a shell and tar.
 ARG ARCHIVE=built
 WORKDIR /sources
 COPY . .
 RUN if [ "$ARCHIVE" != packaged ]; then \
-        mvn -B -q -ntp -DskipTests -Dspotless.check.skip clean package -pl rafthttp-dist -am; \
+        mvn -B -q -ntp -DskipTests -Dspotless.check.skip clean package -pl apps/dist -am; \
     fi \
     && mkdir -p /opt/rafthttp /var/lib/rafthttp /run/rafthttp \
-    && tar -xzf rafthttp-dist/target/rafthttp-*.tar.gz -C /opt/rafthttp --strip-components=1
+    && tar -xzf apps/dist/target/rafthttp-*.tar.gz -C /opt/rafthttp --strip-components=1
 
 FROM ${BASE_IMAGE}
 LABEL org.opencontainers.image.title="rafthttp" \
       org.opencontainers.image.description="A Raft peer transport over HTTP that speaks etcd's wire" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=unpacked /opt/rafthttp /opt/rafthttp
-COPY docker/healthcheck /opt/rafthttp/bin/healthcheck
-COPY docker/rehearse /opt/rafthttp/bin/rehearse
+COPY deploy/docker/healthcheck /opt/rafthttp/bin/healthcheck
+COPY deploy/docker/rehearse /opt/rafthttp/bin/rehearse
 # What is killed is back the sooner: see docs/adr/0010-the-image-keeps-the-classes-that-its-commands-load.md.
 RUN ["/opt/rafthttp/bin/rehearse"]
 # A number, so that an orchestrator can see that it is not root; no such user has to exist. A volume that is new gets the

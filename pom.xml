@@ -20,21 +20,21 @@
 
   <modules>
     <module>rafthttp-core</module>
-    <module>rafthttp-metrics</module>
-    <module>rafthttp-microraft</module>
-    <module>rafthttp-safety</module>
-    <module>rafthttp-sidecar-client</module>
+    <module>integrations/metrics</module>
+    <module>integrations/microraft</module>
+    <module>integrations/safety</module>
+    <module>clients/java</module>
     <module>rafthttp-client</module>
     <module>rafthttp-server</module>
-    <module>rafthttp-options</module>
-    <module>rafthttp-sidecar</module>
-    <module>rafthttp-junit</module>
-    <module>rafthttp-demo</module>
-    <module>rafthttp-dist</module>
-    <module>rafthttp-bench</module>
-    <module>rafthttp-interop</module>
-    <module>rafthttp-conformance</module>
-    <module>rafthttp-cluster</module>
+    <module>apps/cli</module>
+    <module>apps/sidecar</module>
+    <module>integrations/junit</module>
+    <module>examples/kvstore</module>
+    <module>apps/dist</module>
+    <module>tests/bench</module>
+    <module>tests/interop</module>
+    <module>tests/conformance</module>
+    <module>tests/chaos</module>
     <module>examples/junit</module>
   </modules>
 

@@ -1,0 +1,61 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0"
+          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+          xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 http://maven.apache.org/xsd/assembly-2.2.0.xsd">
+  <id>distribution</id>
+  <formats>
+    <format>tar.gz</format>
+  </formats>
+  <dependencySets>
+    <dependencySet>
+      <outputDirectory>lib</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+      <excludes>
+        <exclude>dev.rafthttp:rafthttp-sidecar</exclude>
+        <exclude>dev.rafthttp:rafthttp-demo</exclude>
+      </excludes>
+    </dependencySet>
+    <dependencySet>
+      <!-- Apart from what all commands share: a command loads only its own module. -->
+      <outputDirectory>lib/${artifact.artifactId}</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <useTransitiveDependencies>false</useTransitiveDependencies>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+      <includes>
+        <include>dev.rafthttp:rafthttp-sidecar</include>
+        <include>dev.rafthttp:rafthttp-demo</include>
+      </includes>
+    </dependencySet>
+  </dependencySets>
+  <fileSets>
+    <fileSet>
+      <directory>${project.build.directory}/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
+  <files>
+    <file>
+      <source>${project.basedir}/../../bin/rafthttp</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
+      <source>${project.basedir}/../../LICENSE</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <!-- For nodes that are written in another language. -->
+      <source>${project.basedir}/../../rafthttp-core/src/main/proto/raft.proto</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>src/main/files/README.md</source>
+      <fileMode>0644</fileMode>
+    </file>
+  </files>
+</assembly>

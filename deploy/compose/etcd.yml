@@ -1,0 +1,116 @@
+# Three etcd members that know nothing of it, each with a relay beside it:
+#
+#   docker compose -f deploy/compose/etcd.yml up
+#   ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 endpoint status
+#
+# ETCD_VERSION in the environment chooses the version of etcd when the images are built: ETCD_VERSION=3.5.30 docker compose … build
+#
+# A member and its relay have a network of their own, in which the relay is every other member: etcd -> relay -> relay -> etcd.
+
+x-relay: &relay
+  image: rafthttp
+  build: ../..
+  command: relay
+
+x-relay-environment: &relay-environment
+  RAFTHTTP_INITIAL_CLUSTER: &fronts a=http://front-a:2371,b=http://front-b:2372,c=http://front-c:2373
+  RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
+  # An ERROR line tells of a member that breaks a promise of Raft: docs/safety.md.
+  RAFTHTTP_CHECK_SAFETY: "true"
+  # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
+  JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+
+x-etcd: &etcd
+  image: rafthttp-etcd
+  build:
+    context: ../docker/etcd
+    args:
+      ETCD_VERSION: ${ETCD_VERSION:-3.7.3}
+
+x-etcd-environment: &etcd-environment
+  ETCD_INITIAL_CLUSTER: *fronts
+  ETCD_INITIAL_CLUSTER_STATE: new
+  ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
+  ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+  ETCD_DATA_DIR: /var/lib/etcd/data
+  # A member that was cut off does not make the others elect anew when it is back.
+  ETCD_PRE_VOTE: "true"
+  ETCD_LOGGER: zap
+
+services:
+  relay-a:
+    <<: *relay
+    environment:
+      <<: *relay-environment
+      RAFTHTTP_LOCAL: a
+      RAFTHTTP_TARGETS: a=http://etcd-a:2380
+      RAFTHTTP_LISTEN_UPLINK: http://0.0.0.0:2480
+      RAFTHTTP_UPLINKS: b=http://relay-b:2480,c=http://relay-c:2480
+    networks:
+      peers:
+      member-a: &member-network
+        aliases: [front-a, front-b, front-c]
+  relay-b:
+    <<: *relay
+    environment:
+      <<: *relay-environment
+      RAFTHTTP_LOCAL: b
+      RAFTHTTP_TARGETS: b=http://etcd-b:2380
+      RAFTHTTP_LISTEN_UPLINK: http://0.0.0.0:2480
+      RAFTHTTP_UPLINKS: a=http://relay-a:2480,c=http://relay-c:2480
+    networks:
+      peers:
+      member-b: *member-network
+  relay-c:
+    <<: *relay
+    environment:
+      <<: *relay-environment
+      RAFTHTTP_LOCAL: c
+      RAFTHTTP_TARGETS: c=http://etcd-c:2380
+      RAFTHTTP_LISTEN_UPLINK: http://0.0.0.0:2480
+      RAFTHTTP_UPLINKS: a=http://relay-a:2480,b=http://relay-b:2480
+    networks:
+      peers:
+      member-c: *member-network
+
+  etcd-a:
+    <<: *etcd
+    environment:
+      <<: *etcd-environment
+      ETCD_NAME: a
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://front-a:2371
+      ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:12379
+    networks: [member-a]
+    volumes: ["etcd-a:/var/lib/etcd"]
+    ports: ["127.0.0.1:12379:2379"]
+  etcd-b:
+    <<: *etcd
+    environment:
+      <<: *etcd-environment
+      ETCD_NAME: b
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://front-b:2372
+      ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:22379
+    networks: [member-b]
+    volumes: ["etcd-b:/var/lib/etcd"]
+    ports: ["127.0.0.1:22379:2379"]
+  etcd-c:
+    <<: *etcd
+    environment:
+      <<: *etcd-environment
+      ETCD_NAME: c
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://front-c:2373
+      ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:32379
+    networks: [member-c]
+    volumes: ["etcd-c:/var/lib/etcd"]
+    ports: ["127.0.0.1:32379:2379"]
+
+networks:
+  peers:
+  member-a:
+  member-b:
+  member-c:
+
+volumes:
+  etcd-a:
+  etcd-b:
+  etcd-c:

@@ -1,0 +1,89 @@
+# Three members of a key-value store on go.etcd.io/raft or raft-rs, each with its sidecar:
+#
+#   docker compose -f deploy/compose/raft.yml up
+#   curl -X PUT -d hello http://127.0.0.1:8181/kv/greeting
+#   curl http://127.0.0.1:8183/kv/greeting
+#
+# RAFT_NODE in the environment chooses the store: go, which is examples/go-raft, or rust, which is examples/rust-raft.
+#
+# A node reaches its sidecar over a Unix socket, as in docker-compose.yml. docs/cluster-tests.md breaks both.
+
+x-sidecar: &sidecar
+  image: rafthttp
+  build: ../..
+  command: >-
+    sidecar --cluster-id 1 --peer a=http://sidecar-a:2380 --peer b=http://sidecar-b:2380 --peer c=http://sidecar-c:2380
+  networks: [peers]
+
+x-sidecar-environment: &sidecar-environment
+  # At any address, since that of the container changes when it is connected to the network again.
+  RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
+  RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
+  # An ERROR line tells of a member that breaks a promise of Raft: docs/safety.md.
+  RAFTHTTP_CHECK_SAFETY: "true"
+  # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
+  JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+
+x-node: &node
+  image: rafthttp-${RAFT_NODE:-go}-raft
+  build:
+    context: ../..
+    dockerfile: deploy/docker/${RAFT_NODE:-go}-raft/Dockerfile
+  entrypoint:
+    - /usr/local/bin/raft-node
+    - --cluster=1
+    - --members=a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380
+    - --node=unix:/run/rafthttp/node.sock
+    - --data=/var/lib/raft/data
+    - --listen=0.0.0.0:8080
+  # The log is always on disk, so there is nothing to do before the end.
+  stop_signal: SIGKILL
+  networks: [clients]
+
+services:
+  sidecar-a:
+    <<: *sidecar
+    environment:
+      <<: *sidecar-environment
+      RAFTHTTP_MEMBER_ID: a
+    volumes: ["socket-a:/run/rafthttp"]
+  sidecar-b:
+    <<: *sidecar
+    environment:
+      <<: *sidecar-environment
+      RAFTHTTP_MEMBER_ID: b
+    volumes: ["socket-b:/run/rafthttp"]
+  sidecar-c:
+    <<: *sidecar
+    environment:
+      <<: *sidecar-environment
+      RAFTHTTP_MEMBER_ID: c
+    volumes: ["socket-c:/run/rafthttp"]
+
+  node-a:
+    <<: *node
+    command: --id=a
+    volumes: ["socket-a:/run/rafthttp", "node-a:/var/lib/raft"]
+    ports: ["127.0.0.1:8181:8080"]
+  node-b:
+    <<: *node
+    command: --id=b
+    volumes: ["socket-b:/run/rafthttp", "node-b:/var/lib/raft"]
+    ports: ["127.0.0.1:8182:8080"]
+  node-c:
+    <<: *node
+    command: --id=c
+    volumes: ["socket-c:/run/rafthttp", "node-c:/var/lib/raft"]
+    ports: ["127.0.0.1:8183:8080"]
+
+networks:
+  peers:
+  clients:
+
+volumes:
+  socket-a:
+  socket-b:
+  socket-c:
+  node-a:
+  node-b:
+  node-c:

@@ -1,0 +1,17 @@
+# The key-value store of examples/rust-raft, for deploy/compose/raft.yml.
+# Has Rust, which builds the store, or has the store already; .ci/cluster-tests makes such an image where none can be pulled.
+ARG BUILD_IMAGE=rust:1-bookworm
+ARG BASE_IMAGE=debian:bookworm-slim
+
+FROM ${BUILD_IMAGE} AS build
+WORKDIR /sources
+COPY clients/rust clients/rust
+COPY examples/rust-raft examples/rust-raft
+RUN [ -x /usr/local/bin/raft-node ] \
+    || { cargo build --release --manifest-path examples/rust-raft/Cargo.toml \
+        && cp examples/rust-raft/target/release/rust-raft /usr/local/bin/raft-node; }
+
+FROM ${BASE_IMAGE}
+COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node
+RUN mkdir -p /var/lib/raft /run/rafthttp && chown 65532:65532 /var/lib/raft /run/rafthttp
+USER 65532:65532

@@ -1,0 +1,26 @@
+package dev.rafthttp.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** docs/testing-your-raft.md shows the tests of examples/junit, which the build compiles and runs. */
+class TestingPageTest {
+    private static final int MOST_LINES = 40;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"EtcdTest", "MicroRaftTest"})
+    void shouldShowATestThatRuns(String name) throws IOException {
+        String source = Files.readString(Path.of(
+                "../..", "examples", "junit", "src", "test", "java", "dev", "rafthttp", "examples", name + ".java"));
+        String test = source.substring(source.indexOf("class " + name));
+
+        assertThat(Files.readString(Path.of("../..", "docs", "testing-your-raft.md")))
+                .contains("```java\n" + test + "```");
+        assertThat(test.lines().count()).isLessThan(MOST_LINES);
+    }
+}

@@ -1,0 +1,41 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.rafthttp</groupId>
+    <artifactId>rafthttp-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>rafthttp-metrics</artifactId>
+  <name>rafthttp metrics</name>
+  <description>What a transport counts, for Prometheus and for Micrometer.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-core</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Only names and values; how they are exported is the user's choice. -->
+      <groupId>io.prometheus</groupId>
+      <artifactId>prometheus-metrics-model</artifactId>
+    </dependency>
+    <dependency>
+      <!-- For those who use it, and bring it. -->
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <!-- The fixtures. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

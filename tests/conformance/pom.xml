@@ -1,0 +1,69 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.rafthttp</groupId>
+    <artifactId>rafthttp-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>rafthttp-conformance</artifactId>
+  <name>rafthttp conformance</name>
+  <description>Tries any implementation of etcd's peer protocol, rule by rule. Never published.</description>
+
+  <properties>
+    <!-- Of commands and tests, not of a library that somebody calls. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.install.skip>true</maven.install.skip>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+    </dependency>
+    <dependency>
+      <!-- The sidecar and the relay, which tests start in JVMs of their own with their own class path. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-sidecar</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <resources>
+      <resource>
+        <!-- The captures that the codecs' tests have, without those that are large. -->
+        <directory>../../rafthttp-core/src/test/resources</directory>
+        <includes>
+          <include>golden*/**</include>
+        </includes>
+        <excludes>
+          <exclude>**/*big-entries*</exclude>
+          <exclude>**/raft*</exclude>
+          <exclude>**/README.md</exclude>
+        </excludes>
+      </resource>
+    </resources>
+    <plugins>
+      <plugin>
+        <!-- The class path of bin/rafthttp-conformance. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+      </plugin>
+    </plugins>
+  </build>
+</project>

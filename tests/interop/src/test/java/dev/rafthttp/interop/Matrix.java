@@ -1,0 +1,110 @@
+package dev.rafthttp.interop;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.reflect.TypeToken;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Tries relays with each version of etcd, with each two versions that follow one another, and with upgrades: {@code
+ * .ci/etcd-matrix [PART-OF-A-NAME]...}. A result is kept in a file until the same cell is run again, and all of them are written
+ * into docs/compatibility.md.
+ */
+final class Matrix {
+    private static final Gson GSON =
+            new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
+
+    private final PrintStream out;
+    private final Path results;
+    private final Path page;
+
+    Matrix(Path home, PrintStream out) {
+        this.out = out;
+        results = home.resolve("tests/interop/compatibility.json");
+        page = home.resolve("docs/compatibility.md");
+    }
+
+    public static void main(String[] args) throws IOException {
+        boolean passed = new Matrix(Checkout.home(), System.out).run(List.of(args));
+        System.exit(passed ? 0 : 1);
+    }
+
+    private boolean run(List<String> parts) throws IOException {
+        boolean passed = true;
+        List<MatrixPlan> plans = MatrixPlan.all(EtcdRelease.versions());
+        for (MatrixPlan plan : plans) {
+            if (parts.isEmpty() || parts.stream().anyMatch(part -> isMeant(plan, part, plans))) {
+                passed &= run(plan);
+            }
+        }
+        Files.writeString(page, currentPage());
+        return passed;
+    }
+
+    /** A whole name means only the cell that has it. */
+    private static boolean isMeant(MatrixPlan plan, String part, List<MatrixPlan> plans) {
+        boolean isWhole = plans.stream().anyMatch(each -> each.name().equals(part));
+        return isWhole ? plan.name().equals(part) : plan.name().contains(part);
+    }
+
+    private boolean run(MatrixPlan plan) throws IOException {
+        List<EtcdRelease> releases = plan.versions().stream()
+                .map(EtcdRelease::find)
+                .flatMap(Optional::stream)
+                .toList();
+        String unavailable = unavailable(plan, releases);
+        if (!unavailable.isEmpty()) {
+            out.println("==> " + plan.name() + " is left out: " + unavailable);
+            return true;
+        }
+        out.println("==> " + plan.name());
+        Path folder = MemoryFolder.create();
+        MatrixCell.Result result =
+                new MatrixCell(plan, releases).run(LocalDate.now(ZoneOffset.UTC).toString(), folder);
+        keep(plan.name(), result);
+        if (!result.failure().isEmpty()) {
+            out.println("FAILED after " + result.steps() + ": " + result.failure() + "; see " + folder);
+            return false;
+        }
+        out.println("passed: " + result);
+        Folders.delete(folder);
+        return true;
+    }
+
+    /** Why this cell cannot be run here; empty if it can. */
+    private static String unavailable(MatrixPlan plan, List<EtcdRelease> releases) {
+        if (releases.size() < plan.versions().size()) {
+            return "not all its versions are there; .ci/etcd install builds them";
+        }
+        return plan.form() == Wiring.Form.RELAY_EACH
+                        && !Namespaces.unavailable().isEmpty()
+                ? Namespaces.unavailable()
+                : Porcupine.unavailable();
+    }
+
+    private void keep(String name, MatrixCell.Result result) throws IOException {
+        Map<String, MatrixCell.Result> all = kept();
+        all.put(name, result);
+        Files.writeString(results, GSON.toJson(all) + "\n");
+    }
+
+    /** The last result of each cell, by its name. */
+    private Map<String, MatrixCell.Result> kept() throws IOException {
+        return new TreeMap<>(
+                GSON.fromJson(Files.readString(results), new TypeToken<Map<String, MatrixCell.Result>>() {}));
+    }
+
+    /** The page with all results that are kept. */
+    String currentPage() throws IOException {
+        return MatrixPage.withResults(Files.readString(page), MatrixPlan.all(EtcdRelease.versions()), kept());
+    }
+}

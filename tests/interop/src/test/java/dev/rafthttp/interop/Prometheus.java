@@ -1,0 +1,94 @@
+package dev.rafthttp.interop;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** A real Prometheus, which reads metrics every second and has the alerts of docs/prometheus. */
+final class Prometheus implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Path RULES = Path.of("../..", "docs", "prometheus", "rules.yml");
+
+    private final URI url = FreeUrls.next();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final ChildProcess process;
+
+    /**
+     * Starts it. An alert fires after a second, and not after minutes as in a real cluster.
+     *
+     * @param targets where sidecars and relays have their HTTP APIs
+     */
+    Prometheus(List<URI> targets, Path folder) throws IOException {
+        Folders.made(folder);
+        Files.writeString(folder.resolve("rules.yml"), Files.readString(RULES).replaceAll("( for: )\\w+", "$11s"));
+        Path config = Files.writeString(folder.resolve("prometheus.yml"), """
+                global:
+                  scrape_interval: 1s
+                  evaluation_interval: 1s
+                rule_files: [rules.yml]
+                scrape_configs:
+                  - job_name: rafthttp
+                    static_configs:
+                      - targets: [%s]
+                """.formatted(
+                        targets.stream().map(URI::getAuthority).collect(Collectors.joining(", "))));
+        process = new ChildProcess(
+                List.of(
+                        "prometheus",
+                        "--config.file=" + config,
+                        "--storage.tsdb.path=" + folder.resolve("data"),
+                        "--web.listen-address=" + url.getAuthority()),
+                folder.resolve("log"));
+        await("Prometheus, whose log is in " + folder)
+                .atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> get("/-/ready").statusCode() == 200);
+    }
+
+    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        return http.send(HttpRequest.newBuilder(url.resolve(path)).build(), BodyHandlers.ofString());
+    }
+
+    /**
+     * The labels of the series that an expression gives now.
+     *
+     * @throws IllegalArgumentException if Prometheus does not understand the expression
+     */
+    List<JsonObject> query(String expression) throws IOException, InterruptedException {
+        HttpResponse<String> answer =
+                get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
+        if (answer.statusCode() != 200) {
+            throw new IllegalArgumentException(expression + ": " + answer.body());
+        }
+        return JsonParser.parseString(answer.body())
+                .getAsJsonObject()
+                .getAsJsonObject("data")
+                .getAsJsonArray("result")
+                .asList()
+                .stream()
+                .map(JsonElement::getAsJsonObject)
+                .map(series -> series.getAsJsonObject("metric"))
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        process.close();
+    }
+}

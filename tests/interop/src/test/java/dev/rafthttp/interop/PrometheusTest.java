@@ -1,0 +1,128 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.ForkedMain;
+import dev.rafthttp.fixture.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A real Prometheus reads the metrics of a relay between real etcd members and of two sidecars. It has the alerts of
+ * docs/prometheus, and is asked everything that the board in docs/grafana asks.
+ */
+class PrometheusTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Path BOARD = Path.of("../..", "docs", "grafana", "rafthttp.json");
+
+    private final URI peerA = FreeUrls.next();
+    private final URI peerB = FreeUrls.next();
+    private final URI nodeA = FreeUrls.next();
+    private final URI nodeB = FreeUrls.next();
+
+    private EtcdRelease release;
+
+    @TempDir(factory = MemoryFolder.class)
+    private Path folder;
+
+    @BeforeEach
+    void findPrograms() {
+        assumeTrue(
+                Commands.isOnPath("prometheus") && Commands.isOnPath("promtool"),
+                "SKIPPED: prometheus or promtool is not on the PATH; Debian's prometheus has both");
+        release = EtcdRelease.forTests();
+    }
+
+    private ChildProcess sidecar(String id, URI node) {
+        List<String> options = List.of(
+                "sidecar",
+                "--member-id=" + id,
+                "--cluster-id=1",
+                "--peer=a=" + peerA,
+                "--peer=b=" + peerB,
+                "--listen-node=" + node,
+                "--state-dir=" + Folders.made(folder.resolve("sidecar-" + id)));
+        return new ChildProcess(ForkedMain.command(options), folder.resolve("sidecar-" + id + ".log"));
+    }
+
+    /** Whether an alert fires for one member about another. */
+    private static boolean fires(Prometheus prometheus, URI instance, String remote)
+            throws IOException, InterruptedException {
+        return !prometheus
+                .query("ALERTS{alertname='RafthttpPeerInactive', alertstate='firing', instance='%s', Remote='%s'}"
+                        .formatted(instance.getAuthority(), remote))
+                .isEmpty();
+    }
+
+    private static List<String> expressions(JsonObject board) {
+        List<String> expressions = new ArrayList<>();
+        for (JsonElement panel : board.getAsJsonArray("panels")) {
+            if (panel.getAsJsonObject().has("targets")) {
+                for (JsonElement target : panel.getAsJsonObject().getAsJsonArray("targets")) {
+                    expressions.add(target.getAsJsonObject().get("expr").getAsString());
+                }
+            }
+        }
+        return expressions;
+    }
+
+    private void assertClean(URI node) throws IOException, InterruptedException {
+        String text = HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(node.resolve("/metrics")).build(), BodyHandlers.ofString())
+                .body();
+        assertThat(text).contains("etcd_network_active_peers");
+        Path metrics = Files.writeString(folder.resolve("metrics"), text);
+        assertThat(Commands.run(PATIENCE, "bash", "-c", "promtool check metrics <\"$0\" 2>&1", metrics.toString()))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldAlarmWhenAPeerOfASidecarOrRelayStops() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Wiring.Form.ONE_RELAY, folder.resolve("etcd"));
+                ChildProcess a = sidecar("a", nodeA);
+                ChildProcess b = sidecar("b", nodeB)) {
+            URI relay = cluster.wiring().relays().get(0).node();
+            EtcdMember stopping = cluster.followers().get(0);
+            String stoppingId = cluster.idOf(stopping);
+            try (Prometheus prometheus = new Prometheus(List.of(relay, nodeA, nodeB), folder.resolve("prometheus"))) {
+                // Three of the relay's stand-ins with two peers each, and two sidecars with one.
+                await().atMost(PATIENCE)
+                        .until(() -> prometheus
+                                        .query("etcd_network_active_peers == 1")
+                                        .size()
+                                == 8);
+                assertThat(a.isAlive()).isTrue();
+                assertClean(relay);
+                assertClean(nodeA);
+                for (String expression : expressions(
+                        JsonParser.parseString(Files.readString(BOARD)).getAsJsonObject())) {
+                    prometheus.query(expression.replace("$instance", ".*").replace("$__rate_interval", "1m"));
+                }
+                await().atMost(PATIENCE)
+                        .until(() -> !fires(prometheus, relay, stoppingId) && !fires(prometheus, nodeA, "b"));
+
+                stopping.process().kill();
+                b.kill();
+
+                await().atMost(PATIENCE)
+                        .until(() -> fires(prometheus, relay, stoppingId) && fires(prometheus, nodeA, "b"));
+            }
+        }
+    }
+}
