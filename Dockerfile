@@ -11,7 +11,7 @@ ARG ARCHIVE=built
 WORKDIR /sources
 COPY . .
 RUN if [ "$ARCHIVE" != packaged ]; then \
-        mvn -B -q -ntp -DskipTests -Dspotless.check.skip clean package -pl apps/dist -am; \
+        mvn -B -q -ntp -Dmaven.test.skip clean package -pl apps/dist -am; \
     fi \
     && mkdir -p /opt/rafthttp /var/lib/rafthttp /run/rafthttp \
     && tar -xzf apps/dist/target/rafthttp-*.tar.gz -C /opt/rafthttp --strip-components=1

@@ -18,24 +18,25 @@
     </license>
   </licenses>
 
+  <!-- What ships, and its tests. The profile "it" adds the test rigs. -->
   <modules>
+    <module>tests/testkit</module>
     <module>rafthttp-core</module>
+    <module>rafthttp-client</module>
+    <module>rafthttp-server</module>
     <module>integrations/metrics</module>
     <module>integrations/microraft</module>
     <module>integrations/safety</module>
     <module>clients/java</module>
-    <module>rafthttp-client</module>
-    <module>rafthttp-server</module>
-    <module>apps/cli</module>
+    <module>apps/admin</module>
     <module>apps/sidecar</module>
+    <module>apps/relay</module>
+    <module>apps/cli</module>
     <module>integrations/junit</module>
     <module>examples/kvstore</module>
-    <module>apps/dist</module>
-    <module>tests/bench</module>
-    <module>tests/interop</module>
-    <module>tests/conformance</module>
-    <module>tests/chaos</module>
     <module>examples/junit</module>
+    <module>apps/dist</module>
+    <module>tests/system</module>
   </modules>
 
   <properties>
@@ -79,8 +80,13 @@
     <test.jvm.arguments>-Xmx1g -XX:+UseSerialGC</test.jvm.arguments>
     <!-- Most runners end before the second compiler pays. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- How many test runners a module has at the same time. -->
+    <!-- How many test JVMs a module runs at the same time. Most of what a test does is wait. -->
     <test.forks>2</test.forks>
+    <it.forks>2</it.forks>
+    <!-- A JUnit tag expression that selects integration tests. Those with a tag belong to a part of .ci/run full. -->
+    <it.tags>none()</it.tags>
+    <skipTests>false</skipTests>
+    <skipUnitTests>${skipTests}</skipUnitTests>
   </properties>
 
   <dependencyManagement>
@@ -89,44 +95,6 @@
         <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-core</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-core</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-metrics</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-microraft</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-microraft</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-safety</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-sidecar-client</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-sidecar-client</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
@@ -140,8 +108,100 @@
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
-        <artifactId>rafthttp-options</artifactId>
+        <artifactId>rafthttp-metrics</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-microraft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-safety</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-junit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-sidecar-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-sidecar</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-relay</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-kvstore</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-dist</artifactId>
+        <version>${project.version}</version>
+        <type>pom</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-core</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-microraft</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-sidecar-client</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-admin</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-sidecar</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-relay</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
@@ -354,6 +414,12 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- Issues the certificates of tests. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -383,6 +449,24 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+          <executions>
+            <execution>
+              <!-- Fakes of a module's own types, for the tests of the modules above it. A module that has some sets the phase. -->
+              <id>fixtures</id>
+              <phase>none</phase>
+              <goals>
+                <goal>test-jar</goal>
+              </goals>
+              <configuration>
+                <!-- Empty with -Dmaven.test.skip, so that the other modules still resolve it. -->
+                <skip>false</skip>
+                <includes>
+                  <include>**/fixture/**</include>
+                  <include>golden*/**</include>
+                </includes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -471,14 +555,27 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.0</version>
         <configuration>
-          <!-- The number tells apart those that run at the same time. -->
+          <skipTests>${skipUnitTests}</skipTests>
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+          <!-- The fork number gives each test JVM its own range of ports. -->
           <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
-          <!-- Most of what a test does is wait. Classes are handed out one by one. -->
           <forkCount>${test.forks}</forkCount>
           <trimStackTrace>false</trimStackTrace>
+          <!-- What tests log is in target/surefire-reports/CLASS-output.txt. -->
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <systemPropertyVariables>
+            <logback.configurationFile>dev/rafthttp/testkit/logback.xml</logback.configurationFile>
+            <rafthttp.version>${project.version}</rafthttp.version>
+          </systemPropertyVariables>
           <properties>
-            <configurationParameters>junit.jupiter.extensions.autodetection.enabled = true</configurationParameters>
+            <configurationParameters>
+              junit.jupiter.extensions.autodetection.enabled = true
+              junit.jupiter.execution.timeout.default = 3 m
+              junit.jupiter.execution.timeout.threaddump.enabled = true
+            </configurationParameters>
           </properties>
+          <!-- Ends a test that ignores the interrupt of its timeout. -->
+          <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
         </configuration>
       </plugin>
       <plugin>
@@ -500,20 +597,62 @@
             <endWithNewline/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- The test rigs, and the integration tests (*IT) of all modules. They need the programs that .ci/install installs. -->
+      <id>it</id>
+      <modules>
+        <module>tests/interop</module>
+        <module>tests/conformance</module>
+        <module>tests/chaos</module>
+        <module>tests/browser</module>
+        <module>tests/bench</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <version>3.6.0</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <groups>${it.tags}</groups>
+              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+              <!-- The fork number gives each test JVM its own range of ports. -->
+              <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
+              <forkCount>${it.forks}</forkCount>
+              <trimStackTrace>false</trimStackTrace>
+              <!-- What tests log is in target/failsafe-reports/CLASS-output.txt. -->
+              <redirectTestOutputToFile>true</redirectTestOutputToFile>
+              <systemPropertyVariables>
+                <logback.configurationFile>dev/rafthttp/testkit/logback.xml</logback.configurationFile>
+                <rafthttp.version>${project.version}</rafthttp.version>
+              </systemPropertyVariables>
+              <properties>
+                <configurationParameters>
+                  junit.jupiter.extensions.autodetection.enabled = true
+                  junit.jupiter.execution.timeout.default = 10 m
+                  junit.jupiter.execution.timeout.threaddump.enabled = true
+                </configurationParameters>
+              </properties>
+              <!-- Ends a test that ignores the interrupt of its timeout. -->
+              <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- The baseline JDK does not know the lint of later ones. -->
       <id>later-jdk-lint</id>

@@ -30,9 +30,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Issues the certificates of tests. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -41,9 +41,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Issues the certificates of tests. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -57,19 +56,7 @@
         <executions>
           <execution>
             <id>fixtures</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <!-- Empty with -Dmaven.test.skip, so that the other modules find what their tests would need. -->
-              <skip>false</skip>
-              <includes>
-                <include>dev/rafthttp/fixture/**</include>
-                <include>golden*/**</include>
-                <include>logback-test.xml</include>
-                <include>META-INF/services/**</include>
-              </includes>
-            </configuration>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

@@ -27,24 +27,16 @@
       <artifactId>jetty-ee11-servlet</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
+      <!-- The fixtures, and what etcd wrote. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-core</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- These are only for the rules that hold for every module that users depend on. -->
+      <!-- The example of docs/embedding.md. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-microraft</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-safety</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -54,20 +46,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar-client</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- The fixtures, and what etcd wrote. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-core</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Issues the certificates of tests. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

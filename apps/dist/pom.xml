@@ -18,13 +18,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-demo</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-kvstore</artifactId>
     </dependency>
     <dependency>
       <!-- The parent has it for tests only, which would hide that it is delivered, and its licence. -->
@@ -32,17 +30,32 @@
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <dependency>
-      <!-- The fixtures. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-core</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
     <plugins>
+      <plugin>
+        <!-- A jar of an earlier build would stay on the class path. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>folder</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/rafthttp</directory>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -74,14 +87,30 @@
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
           <execution>
-            <id>distribution</id>
+            <!-- target/rafthttp, which bin/rafthttp of the checkout runs. -->
+            <id>folder</id>
             <phase>package</phase>
             <goals>
               <goal>single</goal>
             </goals>
             <configuration>
               <descriptors>
-                <descriptor>src/main/assembly/distribution.xml</descriptor>
+                <descriptor>src/main/assembly/folder.xml</descriptor>
+              </descriptors>
+              <finalName>rafthttp</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+            </configuration>
+          </execution>
+          <execution>
+            <id>archive</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <descriptors>
+                <descriptor>src/main/assembly/archive.xml</descriptor>
               </descriptors>
               <finalName>rafthttp-${project.version}</finalName>
               <appendAssemblyId>false</appendAssemblyId>
@@ -96,51 +125,6 @@
               <overrideUserName>root</overrideUserName>
               <overrideGid>0</overrideGid>
               <overrideGroupName>root</overrideGroupName>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- A pom has no tests by default; these need what package made. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <phase>pre-integration-test</phase>
-            <goals>
-              <goal>testCompile</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <!-- The two longest classes, DocumentedCommands and Distribution, first, each in a runner. -->
-              <runOrder>reversealphabetical</runOrder>
-              <properties>
-                <!-- Two pages at a time, which mostly wait; all else as elsewhere. -->
-                <configurationParameters>
-                  junit.jupiter.extensions.autodetection.enabled = true
-                  junit.jupiter.execution.parallel.enabled = true
-                  junit.jupiter.execution.parallel.config.strategy = fixed
-                  junit.jupiter.execution.parallel.config.fixed.parallelism = 2
-                  junit.jupiter.execution.parallel.config.fixed.max-pool-size = 2
-                </configurationParameters>
-              </properties>
-              <systemPropertyVariables>
-                <distribution>${project.build.directory}/rafthttp-${project.version}.tar.gz</distribution>
-                <version>${project.version}</version>
-              </systemPropertyVariables>
             </configuration>
           </execution>
         </executions>

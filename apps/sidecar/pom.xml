@@ -3,6 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
+
   <parent>
     <groupId>dev.rafthttp</groupId>
     <artifactId>rafthttp-parent</artifactId>
@@ -12,79 +13,32 @@
 
   <artifactId>rafthttp-sidecar</artifactId>
   <name>rafthttp sidecar</name>
-  <description>The executable: the sidecar of a Raft node, the relay between etcd members, and the commands around them.</description>
+  <description>The transport of a Raft node in any language, behind an HTTP API.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
-    <!-- The longest of its tests wait for other processes, and all later modules wait for these tests. -->
-    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-server</artifactId>
+      <artifactId>rafthttp-admin</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-options</artifactId>
-    </dependency>
-    <dependency>
-      <!-- The tap is a client of it. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar-client</artifactId>
+      <artifactId>rafthttp-testkit</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-metrics</artifactId>
+      <artifactId>rafthttp-core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-safety</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>prometheus-metrics-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>prometheus-metrics-instrumentation-jvm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-proxy</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-unixdomain-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <!-- protobuf's own JSON mapping. -->
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java-util</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-    </dependency>
-    <dependency>
-      <!-- The charts of the page at "/". -->
-      <groupId>org.webjars.npm</groupId>
-      <artifactId>uplot</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
+      <artifactId>rafthttp-admin</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -93,38 +47,24 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-core</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- The page about tracing shows a program that makes spans. -->
+      <!-- The example of docs/tracing.md. -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Issues the certificates of tests. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- The parent has it for tests only, which would hide the one that rafthttp-options brings. -->
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-      <scope>runtime</scope>
     </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- The class path of bin/rafthttp. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <phase>package</phase>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

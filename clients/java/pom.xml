@@ -45,6 +45,11 @@
       <artifactId>jetty-unixdomain-server</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -56,16 +61,7 @@
         <executions>
           <execution>
             <id>fixtures</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <!-- Empty with -Dmaven.test.skip, so that the other modules find what their tests would need. -->
-              <skip>false</skip>
-              <includes>
-                <include>dev/rafthttp/sidecarclient/fixture/**</include>
-              </includes>
-            </configuration>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

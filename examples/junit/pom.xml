@@ -24,14 +24,17 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-junit</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <!-- The program under test. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-demo</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-kvstore</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -10,8 +10,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rafthttp-demo</artifactId>
-  <name>rafthttp demo</name>
+  <artifactId>rafthttp-kvstore</artifactId>
+  <name>rafthttp key-value store</name>
   <description>A replicated key-value store: MicroRaft over this transport, in one process, or as nodes beside sidecars.</description>
 
   <properties>
@@ -22,12 +22,13 @@
 
   <dependencies>
     <dependency>
+      <!-- Options, logging and the dashboard. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-server</artifactId>
+      <artifactId>rafthttp-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-options</artifactId>
+      <artifactId>rafthttp-server</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
@@ -36,12 +37,6 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-sidecar-client</artifactId>
-    </dependency>
-    <dependency>
-      <!-- The page of the demo's members. In tests, also what a node stands beside. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar</artifactId>
-      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
@@ -65,11 +60,6 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <!-- The fixtures, here and below. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
@@ -89,9 +79,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Issues the certificates of tests. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -101,11 +90,6 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <!-- The class path of bin/rafthttp demo. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

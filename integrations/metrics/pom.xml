@@ -37,5 +37,10 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

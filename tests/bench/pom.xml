@@ -34,17 +34,12 @@
     <dependency>
       <!-- Its key-value store on MicroRaft. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-demo</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-kvstore</artifactId>
       <exclusions>
         <exclusion>
           <!-- What its commands need, among that another configuration of the log. -->
           <groupId>dev.rafthttp</groupId>
-          <artifactId>rafthttp-options</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>dev.rafthttp</groupId>
-          <artifactId>rafthttp-sidecar</artifactId>
+          <artifactId>rafthttp-cli</artifactId>
         </exclusion>
         <exclusion>
           <groupId>dev.rafthttp</groupId>
@@ -88,6 +83,11 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -10,8 +10,8 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rafthttp-cluster</artifactId>
-  <name>rafthttp cluster tests</name>
+  <artifactId>rafthttp-chaos</artifactId>
+  <name>rafthttp chaos tests</name>
   <description>Breaks the clusters of the compose files in every way a network can, while it writes to them. Never published.</description>
 
   <properties>
@@ -37,8 +37,7 @@
     <dependency>
       <!-- Its options, which the manifests set. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-cli</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -63,99 +62,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-metrics</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-demo</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-microraft</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-safety</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-junit</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-bench</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Only its classes, whose dependencies ArchitectureTest reads. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-conformance</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

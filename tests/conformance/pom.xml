@@ -37,8 +37,12 @@
     <dependency>
       <!-- The sidecar and the relay, which tests start in JVMs of their own with their own class path. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-cli</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

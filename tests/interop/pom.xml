@@ -43,8 +43,7 @@
     <dependency>
       <!-- The relay, which tests start in JVMs of its own with their own class path. -->
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar</artifactId>
-      <version>${project.version}</version>
+      <artifactId>rafthttp-cli</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -67,20 +66,18 @@
       <!-- The fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
-      <version>${project.version}</version>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Issues the certificates of tests. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Runs scenarios that fail on purpose. -->
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

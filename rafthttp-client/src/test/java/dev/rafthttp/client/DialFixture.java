@@ -3,7 +3,7 @@ package dev.rafthttp.client;
 import static dev.rafthttp.client.Transports.config;
 
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.fixture.FreeUrls;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.member.Dialect;

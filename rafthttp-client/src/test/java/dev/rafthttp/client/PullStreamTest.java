@@ -17,7 +17,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;

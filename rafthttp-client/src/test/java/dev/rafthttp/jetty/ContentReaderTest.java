@@ -2,7 +2,7 @@ package dev.rafthttp.jetty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.ManualExecutor;
+import dev.rafthttp.testkit.ManualExecutor;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.rafthttp.codec.RecordingSink.Frame;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableSet;

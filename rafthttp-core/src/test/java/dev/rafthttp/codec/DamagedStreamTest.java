@@ -9,7 +9,7 @@ import dev.rafthttp.error.CorruptFrameException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.fixture.RandomMessages;
 import dev.rafthttp.fixture.RandomReplication;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;

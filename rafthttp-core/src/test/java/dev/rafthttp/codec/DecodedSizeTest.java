@@ -9,7 +9,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.fixture.RandomMessages;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;

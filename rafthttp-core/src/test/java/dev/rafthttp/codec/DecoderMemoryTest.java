@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.error.CorruptFrameException;
-import dev.rafthttp.fixture.ForkedMain;
+import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;
 import java.nio.ByteBuffer;

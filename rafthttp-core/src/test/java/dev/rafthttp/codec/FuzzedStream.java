@@ -9,7 +9,7 @@ import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.fixture.MessageValues;
-import dev.rafthttp.fixture.Pieces;
+import dev.rafthttp.testkit.Pieces;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

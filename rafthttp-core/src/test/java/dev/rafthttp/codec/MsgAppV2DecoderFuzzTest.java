@@ -1,7 +1,7 @@
 package dev.rafthttp.codec;
 
-import dev.rafthttp.fixture.Cost;
-import dev.rafthttp.fixture.FuzzCorpus;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.fixture.GoldenStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;

@@ -8,7 +8,7 @@ import dev.rafthttp.codec.RecordingSink.Frame;
 import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.fixture.RandomMessages;
 import dev.rafthttp.fixture.RandomReplication;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.fixture.ManualExecutor;
+import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import dev.rafthttp.codec.MessageEncoder;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.fixture.RecordingLedger.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

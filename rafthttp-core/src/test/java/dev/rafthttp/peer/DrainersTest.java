@@ -11,7 +11,7 @@ import dev.rafthttp.codec.FrameLimits;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.codec.MessageEncoder;
-import dev.rafthttp.fixture.ManualExecutor;
+import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.Surroundings;

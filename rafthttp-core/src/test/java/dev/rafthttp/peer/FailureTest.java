@@ -18,7 +18,7 @@ import dev.rafthttp.codec.MessageEncoder;
 import dev.rafthttp.coupling.GuardedCoupler;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.RecordingLedger;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;

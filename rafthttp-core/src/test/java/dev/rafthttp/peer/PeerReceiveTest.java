@@ -17,7 +17,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.error.PeerUnreachableException;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.ledger.PeerLedger;
 import dev.rafthttp.raftpb.Message;

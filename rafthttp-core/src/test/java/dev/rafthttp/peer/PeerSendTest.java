@@ -17,7 +17,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.member.MemberId;

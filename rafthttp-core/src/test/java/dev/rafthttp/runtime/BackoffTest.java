@@ -2,7 +2,7 @@ package dev.rafthttp.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

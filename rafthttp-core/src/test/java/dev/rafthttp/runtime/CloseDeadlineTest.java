@@ -2,7 +2,7 @@ package dev.rafthttp.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import dev.rafthttp.fixture.LogLines;
-import dev.rafthttp.fixture.ManualExecutor;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.fixture.VirtualScheduler;

@@ -3,7 +3,7 @@ package dev.rafthttp.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.rafthttp.fixture.ForkedMain;
+import dev.rafthttp.testkit.ForkedMain;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;

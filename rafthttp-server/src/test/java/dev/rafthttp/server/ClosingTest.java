@@ -9,7 +9,7 @@ import dev.rafthttp.SnapshotReceiver;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;

@@ -2,7 +2,7 @@ package dev.rafthttp.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.Doing;
+import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.outbound.StreamSink;
 import jakarta.servlet.AsyncContext;
 import java.io.IOException;

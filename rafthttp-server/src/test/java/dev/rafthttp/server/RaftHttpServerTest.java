@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;

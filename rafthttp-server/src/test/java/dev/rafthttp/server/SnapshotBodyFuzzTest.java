@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.fixture.Cost;
-import dev.rafthttp.fixture.FuzzCorpus;
-import dev.rafthttp.fixture.Pieces;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
 import dev.rafthttp.jetty.BodyPace;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.raftpb.Message;

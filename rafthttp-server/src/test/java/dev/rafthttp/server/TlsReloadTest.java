@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.member.ClusterId;

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;

@@ -1,4 +1,4 @@
-/** The executable {@code rafthttp}: its commands, each in a package of its own. */
+/** {@code rafthttp sidecar}: the transport of one Raft node, which may be written in any language. */
 @NullMarked
 package dev.rafthttp.sidecar;
 

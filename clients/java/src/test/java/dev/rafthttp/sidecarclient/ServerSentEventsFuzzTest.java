@@ -2,8 +2,8 @@ package dev.rafthttp.sidecarclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.Cost;
-import dev.rafthttp.fixture.FuzzCorpus;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecarclient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;

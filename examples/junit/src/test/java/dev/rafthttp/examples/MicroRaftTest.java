@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.demo.kv.KvNode;
-import dev.rafthttp.demo.kv.PeerLink;
-import dev.rafthttp.demo.kv.RaftGroup;
-import dev.rafthttp.demo.kv.TransportLink;
+import dev.rafthttp.kvstore.kv.KvNode;
+import dev.rafthttp.kvstore.kv.PeerLink;
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.kvstore.kv.TransportLink;
 import dev.rafthttp.junit.RaftRelay;
 import java.time.Duration;
 import java.util.HashMap;

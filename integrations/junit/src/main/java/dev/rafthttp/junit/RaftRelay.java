@@ -1,5 +1,7 @@
 package dev.rafthttp.junit;
 
+import java.util.Set;
+import dev.rafthttp.relay.proxy.RelayMember;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.rafthttp.RaftCallback;
@@ -9,12 +11,11 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.options.LoopbackUrls;
+import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.safety.SafetyViolation;
-import dev.rafthttp.sidecar.relay.EmbeddedRelay;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -64,17 +65,16 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     private RaftRelay(List<String> names) {
         List<URI> free = LoopbackUrls.free(3 * names.size() + 1);
+        if (names.isEmpty() || Set.copyOf(names).size() < names.size()) {
+            throw new IllegalArgumentException("members " + names + ": expected one or more different names");
+        }
         for (int i = 0; i < names.size(); i++) {
             members.put(names.get(i), new MemberUrls(free.get(3 * i), free.get(3 * i + 1), free.get(3 * i + 2)));
         }
-        List<String> options = new ArrayList<>(etcdOptions());
-        options.addAll(List.of(
-                "--targets=" + named(MemberUrls::target),
-                "--listen-node=" + free.get(3 * names.size()),
-                "--shutdown-grace=1s",
-                "--check-safety",
-                "--enable-faults"));
-        relay = new EmbeddedRelay(options, messages::saw);
+        List<RelayMember> proxied = names.stream()
+                .map(name -> new RelayMember(id(name), name, List.of(front(name)), target(name)))
+                .toList();
+        relay = new EmbeddedRelay(cluster(), proxied, free.get(3 * names.size()), messages::saw);
     }
 
     /** A relay between members with these names. Their URLs are free ports of this machine. */

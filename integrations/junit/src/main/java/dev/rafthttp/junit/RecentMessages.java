@@ -2,7 +2,7 @@ package dev.rafthttp.junit;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.json.MessageText;
+import dev.rafthttp.admin.json.MessageText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

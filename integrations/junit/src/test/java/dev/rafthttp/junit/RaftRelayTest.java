@@ -14,7 +14,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.fixture.Doing;
+import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

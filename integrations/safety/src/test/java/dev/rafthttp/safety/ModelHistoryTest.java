@@ -2,7 +2,7 @@ package dev.rafthttp.safety;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.Seed;
+import dev.rafthttp.testkit.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.MemberBinding;
 import java.io.IOException;
 import java.net.ConnectException;

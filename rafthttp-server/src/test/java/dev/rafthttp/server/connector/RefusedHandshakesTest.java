@@ -2,7 +2,7 @@ package dev.rafthttp.server.connector;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.VirtualScheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.fixture.LogLines;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.runtime.TlsReloader;

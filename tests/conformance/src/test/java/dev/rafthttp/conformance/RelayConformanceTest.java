@@ -12,7 +12,7 @@ class RelayConformanceTest {
         Command command = Command.run(
                 List.of("--patience=10"),
                 Command.java(
-                        "dev.rafthttp.sidecar.Main",
+                        "dev.rafthttp.cli.Main",
                         "relay",
                         "--initial-cluster={initial-cluster}",
                         "--initial-cluster-token={token}",

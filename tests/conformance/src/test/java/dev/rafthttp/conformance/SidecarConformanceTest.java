@@ -14,7 +14,7 @@ class SidecarConformanceTest {
         Command command = Command.run(
                 List.of("--patience=10", "--dialect", dialect),
                 Command.java(
-                        "dev.rafthttp.sidecar.Main",
+                        "dev.rafthttp.cli.Main",
                         "sidecar",
                         "--member-id={member}",
                         "--cluster-id={cluster}",

@@ -1,6 +1,6 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import java.net.URI;
 import java.util.List;
 

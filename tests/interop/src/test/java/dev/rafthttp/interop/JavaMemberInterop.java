@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.interop.follower.FollowerMember;
 import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.tls.PeerTls;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;

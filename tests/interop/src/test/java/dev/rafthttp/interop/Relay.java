@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.fixture.ForkedMain;
+import dev.rafthttp.testkit.ForkedMain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

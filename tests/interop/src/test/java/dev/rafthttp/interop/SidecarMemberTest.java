@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.fixture.ForkedMain;
-import dev.rafthttp.fixture.FreeUrls;
+import dev.rafthttp.testkit.ForkedMain;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.interop.follower.SidecarFollower;
 import dev.rafthttp.raftpb.MessageType;

@@ -8,9 +8,8 @@ import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.inbound.MessageRules;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.sidecar.tap.Tap;
+import dev.rafthttp.admin.tap.Tap;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the node's messages to its peers, after checking them. Any thread. */

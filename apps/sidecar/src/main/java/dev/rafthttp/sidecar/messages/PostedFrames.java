@@ -8,7 +8,7 @@ import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecar.http.RequestBody;
+import dev.rafthttp.admin.http.RequestBody;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;

@@ -3,9 +3,9 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecar.http.Json;
-import dev.rafthttp.sidecar.http.RequestBody;
-import dev.rafthttp.sidecar.json.MessageJson;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.RequestBody;
+import dev.rafthttp.admin.json.MessageJson;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
 

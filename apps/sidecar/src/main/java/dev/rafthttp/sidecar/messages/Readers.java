@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.sidecar.http.Accepted;
-import dev.rafthttp.sidecar.http.Json;
-import dev.rafthttp.sidecar.json.MessageJson;
+import dev.rafthttp.admin.http.Accepted;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.json.MessageJson;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.http.HttpHeader;

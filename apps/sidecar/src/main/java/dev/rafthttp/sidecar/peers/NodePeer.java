@@ -4,7 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.options.HttpUrl;
+import dev.rafthttp.admin.config.HttpUrl;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;

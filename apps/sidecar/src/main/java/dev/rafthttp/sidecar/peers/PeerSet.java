@@ -4,7 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.sidecar.http.PathId;
+import dev.rafthttp.admin.http.PathId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

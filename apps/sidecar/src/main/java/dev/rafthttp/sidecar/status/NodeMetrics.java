@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.status;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
-import dev.rafthttp.sidecar.metrics.Collectors;
+import dev.rafthttp.admin.metrics.Collectors;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;

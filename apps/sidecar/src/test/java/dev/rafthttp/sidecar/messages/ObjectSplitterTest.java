@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.error.NoRoomException;
-import dev.rafthttp.sidecar.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RefusedRequestException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.rafthttp.bench.library;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.demo.kv.PeerLink;
+import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import io.grpc.CallOptions;

@@ -1,7 +1,7 @@
 package dev.rafthttp.bench.library;
 
-import dev.rafthttp.demo.kv.KvOperations;
-import dev.rafthttp.demo.store.MemberDisk;
+import dev.rafthttp.kvstore.kv.KvOperations;
+import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.microraft.RaftpbMapping;
 import io.microraft.model.impl.DefaultRaftModelFactory;

@@ -2,8 +2,8 @@ package dev.rafthttp.bench.library;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.demo.kv.PeerLink;
-import dev.rafthttp.demo.kv.TransportLink;
+import dev.rafthttp.kvstore.kv.PeerLink;
+import dev.rafthttp.kvstore.kv.TransportLink;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;

@@ -2,9 +2,9 @@ package dev.rafthttp.bench.library;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.demo.kv.KvNode;
-import dev.rafthttp.demo.kv.PeerLink;
-import dev.rafthttp.demo.kv.RaftGroup;
+import dev.rafthttp.kvstore.kv.KvNode;
+import dev.rafthttp.kvstore.kv.PeerLink;
+import dev.rafthttp.kvstore.kv.RaftGroup;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import java.io.Closeable;

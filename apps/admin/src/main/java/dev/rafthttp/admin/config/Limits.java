@@ -1,0 +1,50 @@
+package dev.rafthttp.admin.config;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.HeapLimits;
+import java.time.Duration;
+
+/**
+ * Limits what messages, peers, strangers and users of the HTTP API may use in a process.
+ *
+ * @param heap limits for the memory of messages
+ * @param access limits for senders at the ports for peers
+ * @param slowDelay how much longer than usual messages to a peer must take to make it slow
+ * @param apiConnections how many connections to the API may be in use
+ * @param apiReaders how many readers of the tap there may be, and how many of events
+ * @param peers how many peers or members the API accepts
+ * @param snapshotBytes how many bytes the databases in the folder for received ones may have together
+ */
+public record Limits(
+        HeapLimits heap,
+        AccessLimits access,
+        Duration slowDelay,
+        int apiConnections,
+        int apiReaders,
+        int peers,
+        long snapshotBytes) {
+    /** The defaults in this JVM. */
+    public static final Limits OF_JVM = new Limits(
+            HeapLimits.OF_JVM,
+            AccessLimits.OF_JVM,
+            Duration.ofMillis(40),
+            AccessLimits.OF_JVM.strangers(),
+            8,
+            256,
+            Long.MAX_VALUE);
+
+    /** A copy with other limits for the memory of messages. */
+    public Limits withHeap(HeapLimits limits) {
+        return new Limits(limits, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes);
+    }
+
+    /** A copy with other limits for senders at the ports for peers. */
+    public Limits withAccess(AccessLimits limits) {
+        return new Limits(heap, limits, slowDelay, apiConnections, apiReaders, peers, snapshotBytes);
+    }
+
+    /** A copy with another limit for received databases. */
+    public Limits withSnapshotBytes(long bytes) {
+        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, bytes);
+    }
+}

@@ -1,0 +1,88 @@
+package dev.rafthttp.admin.config;
+
+import dev.rafthttp.member.UrlHost;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Finds out whether a URL leads to a listener of this process, even if the two are written differently: with a name, an
+ * address or 0.0.0.0.
+ */
+public final class Places {
+    /** How long to wait for a name server that does not answer. */
+    private static final long LOOKUP_SECONDS = 2;
+
+    private Places() {}
+
+    /**
+     * Whether a connection to a URL would reach a listener of this machine. May block while a name is looked up, but
+     * only if the ports are equal. False for a name that has no address.
+     *
+     * @param listener the URL that this process listens on, or will listen on
+     */
+    public static boolean reaches(URI url, URI listener) {
+        if (url.equals(listener)) {
+            return true;
+        }
+        if (url.getRawAuthority() == null || listener.getRawAuthority() == null) {
+            return false;
+        }
+        UrlHost to = UrlHost.of(url);
+        UrlHost at = UrlHost.of(listener);
+        if (to.port() != at.port()) {
+            return false;
+        }
+        List<InetAddress> listening = addresses(at.name());
+        return addresses(to.name()).stream()
+                .anyMatch(address -> listening.stream().anyMatch(each -> reaches(address, each)));
+    }
+
+    private static boolean reaches(InetAddress address, InetAddress listening) {
+        if (listening.isAnyLocalAddress()) {
+            return isOfThisMachine(address);
+        }
+        // The system takes a connection to 0.0.0.0 to loopback.
+        return address.equals(listening) || (address.isAnyLocalAddress() && listening.isLoopbackAddress());
+    }
+
+    private static boolean isOfThisMachine(InetAddress address) {
+        try {
+            return address.isAnyLocalAddress()
+                    || address.isLoopbackAddress()
+                    || NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
+    private static List<InetAddress> addresses(String host) {
+        CompletableFuture<List<InetAddress>> found = new CompletableFuture<>();
+        Thread lookup = new Thread(() -> found.complete(lookUp(host)), "lookup");
+        lookup.setDaemon(true);
+        lookup.start();
+        try {
+            return found.get(LOOKUP_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            return List.of();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return List.of();
+        }
+    }
+
+    private static List<InetAddress> lookUp(String host) {
+        try {
+            return List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            return List.of();
+        }
+    }
+}

@@ -1,0 +1,24 @@
+package dev.rafthttp.admin.config;
+
+import java.time.Duration;
+
+/** A sidecar or relay, as the process that runs it sees it. Started once, by one thread, which also closes it. */
+public interface Service extends AutoCloseable {
+    /**
+     * Starts it.
+     *
+     * @throws CannotRunException if it cannot run, for a reason outside of this process
+     */
+    void start();
+
+    /** How long {@link #close} may take. */
+    Duration grace();
+
+    /** The status with which the process ends, after {@link #close}. */
+    default int exitStatus() {
+        return 0;
+    }
+
+    @Override
+    void close();
+}

@@ -1,0 +1,174 @@
+package dev.rafthttp.admin.config;
+
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.tls.TrustedCa;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads options with one value each. The result is empty if the option is not given, or its value is wrong. */
+public final class Values {
+    /** What an ID looks like, for messages. */
+    public static final String ID = "1 to 16 hexadecimal digits, as in 8e9e05c52164694d";
+
+    private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m)");
+
+    private static final Duration LONGEST = Duration.ofHours(1);
+
+    private Values() {}
+
+    /** Reads {@code http://HOST:PORT}. */
+    public static Optional<URI> url(String option, @Nullable String text, Mistakes mistakes) {
+        return url(option, text, HttpUrl::parse, HttpUrl.EXPECTED, mistakes);
+    }
+
+    /** Reads {@code http://HOST:PORT} or {@code https://HOST:PORT}. */
+    public static Optional<URI> peerUrl(String option, @Nullable String text, Mistakes mistakes) {
+        return url(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, mistakes);
+    }
+
+    private static Optional<URI> url(
+            String option, @Nullable String text, Function<String, URI> value, String expected, Mistakes mistakes) {
+        if (text == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(value.apply(text));
+        } catch (IllegalArgumentException e) {
+            mistakes.add(option, text, expected, String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+    }
+
+    /** Reads a cluster's ID. */
+    public static Optional<ClusterId> clusterId(String option, @Nullable String text, Mistakes mistakes) {
+        return parse(option, text, ClusterId::parse, ID, mistakes);
+    }
+
+    /** Reads a member's ID. */
+    public static Optional<MemberId> memberId(String option, @Nullable String text, Mistakes mistakes) {
+        return parse(option, text, MemberId::parse, ID, mistakes);
+    }
+
+    /** Reads the path of a file or folder, which need not exist. */
+    public static Optional<Path> path(String option, @Nullable String text, String expected, Mistakes mistakes) {
+        return parse(option, text, Values::path, expected, mistakes);
+    }
+
+    private static Path path(String text) {
+        try {
+            return Path.of(text);
+        } catch (InvalidPathException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    /** Reads the CAs that a client of a sidecar's or relay's API trusts, or a sidecar that is a client of its node. */
+    public static Optional<TrustedCa> trustedCa(String option, @Nullable String text, Mistakes mistakes) {
+        String expected = "a PEM file with the certificates of CAs";
+        return path(option, text, expected, mistakes).flatMap(file -> {
+            try {
+                return Optional.of(TrustedCa.read(file));
+            } catch (IOException e) {
+                mistakes.add(option, file.toString(), expected + "; but " + e.getMessage());
+                return Optional.empty();
+            }
+        });
+    }
+
+    /** Reads the token in a file. */
+    public static Optional<TokenFile> token(String option, @Nullable String text, Mistakes mistakes) {
+        String expected = "a file with a token";
+        return path(option, text, expected, mistakes).flatMap(file -> {
+            try {
+                return Optional.of(TokenFile.read(file));
+            } catch (IOException e) {
+                mistakes.add(option, file.toString(), expected + ", not: " + e.getMessage());
+                return Optional.empty();
+            }
+        });
+    }
+
+    /** Reads {@code true} or {@code false}. */
+    public static Optional<Boolean> truth(String option, @Nullable String text, Mistakes mistakes) {
+        return parse(option, text, Values::truth, "true or false", mistakes);
+    }
+
+    private static boolean truth(String text) {
+        return switch (text) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw new IllegalArgumentException(text);
+        };
+    }
+
+    /**
+     * Reads a whole number.
+     *
+     * @param otherwise if the option is not given, or is a mistake
+     */
+    public static int number(
+            String option, @Nullable String text, int least, int most, int otherwise, Mistakes mistakes) {
+        if (text == null) {
+            return otherwise;
+        }
+        if (text.strip().matches("\\d{1,9}")) {
+            int number = Integer.parseInt(text.strip());
+            if (number >= least && number <= most) {
+                return number;
+            }
+        }
+        mistakes.add(option, text, "a number from " + least + " to " + most);
+        return otherwise;
+    }
+
+    /** Reads a duration as etcd's options have it, from 1 ms to an hour. */
+    public static Optional<Duration> duration(String option, @Nullable String text, Mistakes mistakes) {
+        return parse(option, text, Values::duration, "a number with a unit, ms, s or m, from 1ms to 3600s", mistakes);
+    }
+
+    private static Duration duration(String text) {
+        Matcher matcher = DURATION.matcher(text.strip());
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException(text);
+        }
+        long number = Long.parseLong(matcher.group(1));
+        Duration duration = switch (matcher.group(2)) {
+            case "ms" -> Duration.ofMillis(number);
+            case "s" -> Duration.ofSeconds(number);
+            default -> Duration.ofMinutes(number);
+        };
+        if (duration.isZero() || duration.compareTo(LONGEST) > 0) {
+            throw new IllegalArgumentException(text);
+        }
+        return duration;
+    }
+
+    /**
+     * Reads a value of any type.
+     *
+     * @param value reads it, or throws an IllegalArgumentException
+     * @param expected what a right value looks like
+     */
+    public static <T> Optional<T> parse(
+            String option, @Nullable String text, Function<String, T> value, String expected, Mistakes mistakes) {
+        if (text == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(value.apply(text));
+        } catch (IllegalArgumentException e) {
+            mistakes.add(option, text, expected);
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** The configuration of a sidecar or relay: limits, folders, URLs, and how values are parsed and validated. */
+@NullMarked
+package dev.rafthttp.admin.config;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,55 @@
+package dev.rafthttp.admin.events;
+
+import dev.rafthttp.admin.http.PagedAnswer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/**
+ * Writes the events that one reader has not seen yet as server-sent events. The first event names the run. If there is
+ * an announced event, it is the second. Belongs to the thread that writes the response.
+ */
+final class EventPages implements PagedAnswer.Pages {
+    private final EventLog log;
+    private final Optional<String> previousRun;
+    private EventLog.Position seen;
+    private boolean begun;
+
+    /** @param previousRun the run whose events the reader saw last, if that was another one */
+    EventPages(EventLog log, EventLog.Position seen, Optional<String> previousRun) {
+        this.log = log;
+        this.seen = seen;
+        this.previousRun = previousRun;
+    }
+
+    @Override
+    public byte[] next() {
+        StringBuilder page = new StringBuilder();
+        if (!begun) {
+            begun = true;
+            begin(page);
+        }
+        EventLog.Page news = log.after(seen);
+        if (news.missed() > 0) {
+            append(page, seen, "missed", "{\"events\":" + news.missed() + "}");
+        }
+        for (EventLog.Event event : news.events()) {
+            append(page, event.at(), event.kind(), event.data());
+        }
+        seen = news.end();
+        return page.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void begin(StringBuilder page) {
+        append(page, seen, "run", log.runData(previousRun));
+        log.announced()
+                .filter(event -> !event.at().isBehind(seen))
+                .ifPresent(event -> append(page, seen, event.kind(), event.data()));
+    }
+
+    /** @param at the position of a reader that has seen this event */
+    private void append(StringBuilder page, EventLog.Position at, String kind, String data) {
+        page.append("id: ").append(log.id(at)).append('\n');
+        page.append("event: ").append(kind).append('\n');
+        page.append("data: ").append(data).append("\n\n");
+    }
+}

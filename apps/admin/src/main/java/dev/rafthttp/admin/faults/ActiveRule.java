@@ -1,0 +1,97 @@
+package dev.rafthttp.admin.faults;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.raftpb.Message;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/** A rule at work: its chance in each direction, and what it has done. Any thread. */
+final class ActiveRule {
+    private static final int HITS = 0;
+    private static final int JITTER = 1;
+
+    private final FaultRule rule;
+    private final long seed;
+    private final int number;
+    private final Map<Direction, OneDirection> directions = new ConcurrentHashMap<>();
+    private final LongAdder matched = new LongAdder();
+    private final AtomicLong applied = new AtomicLong();
+    private final LongAdder overflowed = new LongAdder();
+
+    /** The messages of one direction for which the rule is. */
+    private static final class OneDirection {
+        private final long state;
+        private final AtomicLong messages = new AtomicLong();
+
+        /** When the next message may be sent, if the direction is throttled. Guarded by this. */
+        private long freeNanos = System.nanoTime();
+
+        OneDirection(long state) {
+            this.state = state;
+        }
+
+        synchronized long reserve(long nowNanos, long neededNanos) {
+            freeNanos = (freeNanos - nowNanos > 0 ? freeNanos : nowNanos) + neededNanos;
+            return freeNanos - nowNanos;
+        }
+    }
+
+    /** @param number the place of the rule in its plan */
+    ActiveRule(FaultRule rule, long seed, int number) {
+        this.rule = rule;
+        this.seed = seed;
+        this.number = number;
+    }
+
+    FaultRule rule() {
+        return rule;
+    }
+
+    private OneDirection of(Message message) {
+        return directions.computeIfAbsent(
+                Direction.of(message), way -> new OneDirection(Chance.state(seed, number, way.from(), way.to())));
+    }
+
+    /**
+     * Decides about a message.
+     *
+     * @return the number of the message in its direction, for {@link #delayNanos}; empty if it gets no fault from this rule
+     */
+    OptionalLong hit(Message message, String type, Lane lane) {
+        if (!rule.isFor(message, type, lane)) {
+            return OptionalLong.empty();
+        }
+        matched.increment();
+        OneDirection direction = of(message);
+        long n = direction.messages.getAndIncrement();
+        if (Chance.number(direction.state, n, HITS) >= rule.probability()
+                || applied.getAndUpdate(done -> Math.min(done + 1, rule.limit())) >= rule.limit()) {
+            return OptionalLong.empty();
+        }
+        return OptionalLong.of(n);
+    }
+
+    /** How long to delay the n-th message of its direction. */
+    long delayNanos(Message message, long n) {
+        return rule.delay().toNanos() + (long) (rule.jitter().toNanos() * Chance.number(of(message).state, n, JITTER));
+    }
+
+    /** How long a message has to wait so that its direction has no more bytes per second than allowed. */
+    long throttleNanos(Message message) {
+        double seconds = (double) message.getSerializedSize() / rule.bytesPerSecond();
+        return of(message).reserve(System.nanoTime(), (long) (seconds * TimeUnit.SECONDS.toNanos(1)));
+    }
+
+    /** A message was dropped because too many are delayed. */
+    void overflowed() {
+        overflowed.increment();
+    }
+
+    RuleDocument document() {
+        return RuleDocument.of(rule, matched.sum(), applied.get(), overflowed.sum());
+    }
+}

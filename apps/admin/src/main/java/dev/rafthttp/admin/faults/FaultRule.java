@@ -1,0 +1,41 @@
+package dev.rafthttp.admin.faults;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Which messages get a fault, and which one.
+ *
+ * @param from the sender; empty for any
+ * @param to the receiver; empty for any
+ * @param types the types of the messages by name; empty for all
+ * @param lane the lane on which the messages come; empty for any
+ * @param probability of each of these messages, from 0 to 1
+ * @param delay of {@link FaultAction#DELAY}; of {@link FaultAction#REORDER}, how long to wait for another message
+ * @param jitter up to this much is added to the delay
+ * @param bytesPerSecond of {@link FaultAction#THROTTLE}, for each direction by itself
+ * @param limit after so many messages the rule does nothing more
+ */
+record FaultRule(
+        Optional<MemberId> from,
+        Optional<MemberId> to,
+        Set<String> types,
+        Optional<Lane> lane,
+        double probability,
+        FaultAction action,
+        Duration delay,
+        Duration jitter,
+        long bytesPerSecond,
+        long limit) {
+
+    boolean isFor(Message message, String type, Lane arrived) {
+        return (from.isEmpty() || from.get().value() == message.getFrom())
+                && (to.isEmpty() || to.get().value() == message.getTo())
+                && (types.isEmpty() || types.contains(type))
+                && (lane.isEmpty() || lane.get() == arrived);
+    }
+}

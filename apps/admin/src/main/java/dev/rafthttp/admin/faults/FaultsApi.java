@@ -1,0 +1,61 @@
+package dev.rafthttp.admin.faults;
+
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.JsonBody;
+import dev.rafthttp.admin.http.RefusedBody;
+import java.util.Optional;
+import java.util.function.Function;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/** {@code GET}, {@code PUT} and {@code DELETE /v1/faults}. Any thread. */
+public final class FaultsApi {
+    /** The path in the API. */
+    public static final String PATH = "/v1/faults";
+
+    private final Optional<FaultInjector> faults;
+    private final Function<String, Optional<MemberId>> names;
+
+    /**
+     * @param faults empty if faults are not enabled
+     * @param names finds members by their names
+     */
+    public FaultsApi(Optional<FaultInjector> faults, Function<String, Optional<MemberId>> names) {
+        this.faults = faults;
+        this.names = names;
+    }
+
+    /** Answers a request. */
+    public void handle(Request request, Response response, Callback callback) {
+        if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT", "DELETE")) {
+            return;
+        }
+        if (faults.isEmpty()) {
+            RefusedBody.answer(
+                    request,
+                    response,
+                    callback,
+                    HttpStatus.FORBIDDEN_403,
+                    Json.errorOf("no faults are made: expected a start with " + Experiment.ENABLE_FAULTS));
+            return;
+        }
+        FaultInjector injector = faults.get();
+        if (HttpMethod.PUT.is(request.getMethod())) {
+            JsonBody.read(request, response, callback, "a JSON object with rules", body -> {
+                injector.set(FaultPlan.parse(body, names));
+                Json.answer(response, callback, HttpStatus.OK_200, injector.document());
+            });
+        } else if (HttpMethod.DELETE.is(request.getMethod())) {
+            injector.set(FaultPlan.NONE);
+            response.setStatus(HttpStatus.NO_CONTENT_204);
+            callback.succeeded();
+        } else {
+            Json.answer(response, callback, HttpStatus.OK_200, injector.document());
+        }
+    }
+}

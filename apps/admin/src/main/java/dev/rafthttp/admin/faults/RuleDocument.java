@@ -1,0 +1,52 @@
+package dev.rafthttp.admin.faults;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.member.MemberId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A rule in JSON, with what it has done.
+ *
+ * @param matched messages for which the rule is
+ * @param applied messages that got its fault
+ * @param overflowed messages that were dropped instead, because too many were delayed
+ */
+record RuleDocument(
+        Optional<MemberId> from,
+        Optional<MemberId> to,
+        Optional<Set<String>> types,
+        Optional<Lane> lane,
+        double probability,
+        String action,
+        Optional<String> delay,
+        Optional<String> jitter,
+        Optional<Long> bytesPerSecond,
+        Optional<Long> limit,
+        long matched,
+        long applied,
+        long overflowed) {
+
+    static RuleDocument of(FaultRule rule, long matched, long applied, long overflowed) {
+        boolean isLater = rule.action() == FaultAction.DELAY || rule.action() == FaultAction.REORDER;
+        return new RuleDocument(
+                rule.from(),
+                rule.to(),
+                Optional.of(rule.types()).filter(types -> !types.isEmpty()),
+                rule.lane(),
+                rule.probability(),
+                rule.action().label(),
+                Optional.of(rule.delay()).filter(any -> isLater).map(RuleDocument::text),
+                Optional.of(rule.jitter()).filter(time -> !time.isZero()).map(RuleDocument::text),
+                Optional.of(rule.bytesPerSecond()).filter(any -> rule.action() == FaultAction.THROTTLE),
+                Optional.of(rule.limit()).filter(most -> most < Long.MAX_VALUE),
+                matched,
+                applied,
+                overflowed);
+    }
+
+    private static String text(Duration time) {
+        return time.toMillis() + "ms";
+    }
+}

@@ -1,0 +1,75 @@
+package dev.rafthttp.admin.http;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Request;
+
+/** Chooses the media type of a response by the request's {@code Accept} header, by section 12.5.1 of RFC 9110. */
+public final class Accepted {
+    private static final Pattern QUALITY = Pattern.compile(";\\s*q\\s*=\\s*([01](\\.[0-9]{0,3})?)\\s*(;|$)");
+
+    /** How precisely a range of the header names a type: all types, all types of one kind, or exactly this type. */
+    private static final int ANY = 1;
+
+    private static final int OF_KIND = 2;
+    private static final int EXACT = 3;
+
+    private Accepted() {}
+
+    /**
+     * Chooses one of the offered media types; empty if the request accepts none. A request without the header accepts
+     * all, and gets the first. A request whose header is not a valid list accepts none.
+     */
+    public static Optional<String> of(Request request, String... offered) {
+        List<String> ranges;
+        try {
+            ranges = request.getHeaders().getCSV(HttpHeader.ACCEPT, false);
+        } catch (IllegalArgumentException noList) {
+            return Optional.empty();
+        }
+        if (ranges.isEmpty()) {
+            return Optional.of(offered[0]);
+        }
+        Optional<String> best = Optional.empty();
+        double bestQuality = 0;
+        for (String type : offered) {
+            double quality = quality(type, ranges);
+            if (quality > bestQuality) {
+                best = Optional.of(type);
+                bestQuality = quality;
+            }
+        }
+        return best;
+    }
+
+    /** The quality of the range that names the type most precisely; 0 if no range names it. */
+    private static double quality(String type, List<String> ranges) {
+        String kind = type.substring(0, type.indexOf('/')) + "/*";
+        int most = 0;
+        double quality = 0;
+        for (String range : ranges) {
+            String lower = range.toLowerCase(Locale.ROOT);
+            int says = says(lower.split(";", 2)[0].strip(), type, kind);
+            if (says > most) {
+                most = says;
+                Matcher given = QUALITY.matcher(lower);
+                quality = given.find() ? Double.parseDouble(given.group(1)) : 1;
+            }
+        }
+        return quality;
+    }
+
+    private static int says(String range, String type, String kind) {
+        if (range.equals(type)) {
+            return EXACT;
+        }
+        if (range.equals(kind)) {
+            return OF_KIND;
+        }
+        return range.equals("*/*") ? ANY : 0;
+    }
+}

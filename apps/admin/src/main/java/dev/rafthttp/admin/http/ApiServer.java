@@ -1,0 +1,268 @@
+package dev.rafthttp.admin.http;
+
+import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.server.connector.ReadyConnector;
+import dev.rafthttp.server.connector.Visitors;
+import dev.rafthttp.sidecarclient.SidecarAddress;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsFilesException;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.eclipse.jetty.server.AbstractConnector;
+import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.handler.GracefulHandler;
+import org.eclipse.jetty.util.HostPort;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The Jetty server of an HTTP API. Started once, by one thread, which also closes it. */
+public final class ApiServer implements AutoCloseable {
+    /** The longest path of a Unix socket's folder: the socket is made in it as {@code .xyz/s}, before it gets its name. */
+    public static final int MAX_UNIX_FOLDER_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
+
+    private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
+
+    /** An acceptor, a selector, and a few to work. */
+    private static final int THREADS = 16;
+
+    /** As much as Jetty's buffer pool keeps; a larger buffer would be allocated, and zeroed, for every read. */
+    private static final int INPUT_BUFFER_BYTES = 64 << 10;
+
+    /**
+     * What waits in the system for a client that does not read. Linux would let it grow to megabytes for each, and all of it is
+     * made at once. On one machine more is not faster.
+     */
+    private static final int SEND_BUFFER_BYTES = 256 << 10;
+
+    /** How long clients whose requests were answered may take to send the rest of a body, when the server closes. */
+    private static final Duration LAST_BYTES = Duration.ofSeconds(1);
+
+    private final URI listen;
+    private final Duration lastBytes;
+    private final Server jetty;
+    private final GracefulHandler requests;
+    private final Listener listener;
+    private final Optional<ApiTls> tls;
+    private boolean isBound;
+
+    /** Where the server listens. */
+    interface Listener extends AutoCloseable {
+        /** Takes the address, before the server starts. */
+        void bind() throws IOException;
+
+        /** Lets clients in, after the server has started. */
+        void open() throws IOException;
+
+        @Override
+        void close();
+    }
+
+    /**
+     * Prepares a server; nothing listens before {@link #start}.
+     *
+     * @param listen {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+     * @param token what requests must have, unless they ask for the health; empty: nothing
+     * @param tls for {@code https}: certificate and key, which are read again when they change
+     * @throws CannotListenException if the files of TLS cannot be used
+     */
+    public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
+        this(listen, token, tls, api, Limits.OF_JVM.apiConnections(), () -> {});
+    }
+
+    /**
+     * As above.
+     *
+     * @param connections how many may be in use by those who may use the API. Strangers may have half as many
+     * @param errors run for each exchange that an {@link Error} has ended
+     */
+    public ApiServer(
+            URI listen,
+            Optional<TokenFile> token,
+            Optional<PeerTls> tls,
+            Handler api,
+            int connections,
+            Runnable errors) {
+        this(listen, guarded(listen, token, new UserRoom(api)), LAST_BYTES, tls, connections, errors);
+        token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
+    }
+
+    private static Handler guarded(URI listen, Optional<TokenFile> token, Handler users) {
+        Handler api = new PageFiles(
+                token.isPresent(),
+                token.<Handler>map(needed -> new TokenGuard(new ApiToken(needed), users))
+                        .orElse(users));
+        if (isUnix(listen)) {
+            return WebGuard.atSocket(api);
+        }
+        return token.isPresent() ? WebGuard.anywhere(listen, api) : WebGuard.onLoopback(listen, api);
+    }
+
+    private static boolean isUnix(URI listen) {
+        return SidecarAddress.UNIX.equals(listen.getScheme());
+    }
+
+    /** @param lastBytes how long requests may go on when it is closed */
+    public ApiServer(URI listen, Handler api, Duration lastBytes) {
+        this(listen, api, lastBytes, Optional.empty(), Limits.OF_JVM.apiConnections(), () -> {});
+    }
+
+    private ApiServer(
+            URI listen, Handler api, Duration lastBytes, Optional<PeerTls> tls, int connections, Runnable errors) {
+        this.listen = listen;
+        this.lastBytes = lastBytes;
+        QueuedThreadPool threads = new QueuedThreadPool(THREADS);
+        threads.setName("api");
+        threads.setDaemon(true);
+        jetty = new Server(threads);
+        jetty.setErrorHandler(new JsonErrors());
+        requests = new GracefulHandler(new ErrorGuard(errors, api));
+        Visitors visitors = new Visitors(UserRoom.limits(connections), System::nanoTime);
+        RefusalLog.addTo(jetty, visitors);
+        jetty.setHandler(visitors.before(requests));
+        HttpConfiguration http = new HttpConfiguration();
+        http.setSendServerVersion(false);
+        http.setInputBufferSize(INPUT_BUFFER_BYTES);
+        HttpConnectionFactory http1 = new HttpConnectionFactory(http);
+        if (isUnix(listen)) {
+            // Jetty takes a missing Host from the address, and a Unix socket's address has none.
+            http.setServerAuthority(new HostPort("localhost"));
+            listener = new UnixListener(jetty, Path.of(listen.getPath()), http1);
+        } else {
+            listener = tcp(http1);
+        }
+        for (Connector connector : jetty.getConnectors()) {
+            visitors.addTo((AbstractConnector) connector);
+        }
+        this.tls = tls.map(files -> speakTls(files, threads));
+    }
+
+    private ApiTls speakTls(PeerTls files, Executor executor) {
+        try {
+            ApiTls made = new ApiTls(files, executor);
+            for (Connector connector : jetty.getConnectors()) {
+                made.addTo((AbstractConnector) connector);
+            }
+            return made;
+        } catch (TlsFilesException e) {
+            throw new CannotListenException(listen, e);
+        }
+    }
+
+    /** Whether a socket can be made in a folder: the folder exists, and its path is short enough for {@link UnixListener}. */
+    public static boolean takesSocket(Path folder) {
+        return Files.isDirectory(folder)
+                && folder.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_FOLDER_BYTES;
+    }
+
+    private Listener tcp(HttpConnectionFactory connections) {
+        ServerConnector connector = new ReadyConnector(jetty, connections);
+        UrlHost host = UrlHost.of(listen);
+        connector.setHost(host.name());
+        connector.setPort(host.port());
+        connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
+        jetty.addConnector(connector);
+        return new Listener() {
+            @Override
+            public void bind() throws IOException {
+                connector.open();
+            }
+
+            @Override
+            public void open() {
+                // The connector accepts connections from the start of the server on.
+            }
+
+            @Override
+            public void close() {
+                connector.close();
+            }
+        };
+    }
+
+    /**
+     * Takes the address, and answers nothing yet.
+     *
+     * @throws CannotListenException if the address cannot be taken
+     */
+    public void bind() {
+        try {
+            listener.bind();
+            isBound = true;
+        } catch (IOException e) {
+            throw new CannotListenException(listen, e);
+        }
+    }
+
+    /**
+     * Begins to answer; listens, if it did not.
+     *
+     * @throws CannotListenException if the address cannot be taken
+     */
+    public void start() {
+        if (!isBound) {
+            bind();
+        }
+        try {
+            jetty.start();
+            tls.ifPresent(ApiTls::start);
+            listener.open();
+        } catch (IOException e) {
+            throw new CannotListenException(listen, e);
+        } catch (Exception e) {
+            throw new IllegalStateException("the API cannot be started", e);
+        }
+    }
+
+    /**
+     * Ends the requests under way. Clients that have their answer and still send get a moment to end: the reset of their connections
+     * could destroy the answer.
+     */
+    @Override
+    public void close() {
+        awaitRequests();
+        tls.ifPresent(ApiTls::close);
+        try {
+            jetty.stop();
+        } catch (Exception e) {
+            LOG.warn("the API did not stop cleanly", e);
+        }
+        listener.close();
+    }
+
+    private void awaitRequests() {
+        if (!jetty.isRunning()) {
+            return;
+        }
+        try {
+            requests.shutdown().get(lastBytes.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            LOG.info("{} requests have not ended within {} and are cut", requests.getCurrentRequestCount(), lastBytes);
+        } catch (ExecutionException e) {
+            LOG.warn("the API's requests did not end cleanly", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "API at " + listen + ", " + jetty.getState() + ", " + requests.getCurrentRequestCount() + " requests";
+    }
+}

@@ -1,0 +1,71 @@
+package dev.rafthttp.admin.http;
+
+import dev.rafthttp.runtime.TokenFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.util.Collections;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The token that a request must have, as {@code Authorization: Bearer TOKEN}. It is never printed. */
+final class ApiToken {
+    private static final Logger LOG = LoggerFactory.getLogger(ApiToken.class);
+
+    private static final String SCHEME = "Bearer ";
+
+    /**
+     * Permissions with which other users could read the token, or write their own. The group may read the file, because
+     * Kubernetes gives secrets to pods in this way.
+     */
+    private static final Set<PosixFilePermission> TOO_WIDE =
+            Set.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE);
+
+    private final TokenFile token;
+
+    ApiToken(TokenFile token) {
+        this.token = token;
+    }
+
+    /**
+     * Logs a warning if users other than the file's owner and group may read the file, or if users other than its owner
+     * may write it. Does nothing where files have no POSIX permissions. Follows symbolic links.
+     */
+    void warnIfOthersMayUseItsFile() {
+        Path file = token.path();
+        try {
+            Set<PosixFilePermission> mode = Files.getPosixFilePermissions(file);
+            if (!Collections.disjoint(mode, TOO_WIDE)) {
+                LOG.warn(
+                        "the file with the token, {}, has mode {}, so other users of this machine can use the API;"
+                                + " chmod 600 makes it private",
+                        file,
+                        PosixFilePermissions.toString(mode));
+            }
+        } catch (UnsupportedOperationException e) {
+            LOG.debug("{} is on a file system without permissions", file, e);
+        } catch (IOException e) {
+            LOG.warn("the mode of the file with the token, {}, cannot be read", file, e);
+        }
+    }
+
+    /** Whether a header has this token. The comparison takes the same time however much of the token is right. */
+    boolean isCarriedBy(@Nullable String authorization) {
+        return authorization != null
+                && authorization.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
+                && MessageDigest.isEqual(
+                        token.get().getBytes(StandardCharsets.US_ASCII),
+                        authorization.substring(SCHEME.length()).strip().getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public String toString() {
+        return "a token";
+    }
+}

@@ -1,0 +1,53 @@
+package dev.rafthttp.admin.http;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.MimeTypes;
+import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and checks the headers that describe a body: {@code Content-Type} and {@code Content-Encoding}. */
+public final class BodyType {
+    private BodyType() {}
+
+    /**
+     * Checks that a body has one of the accepted types, and is not encoded.
+     *
+     * @param taken the accepted media types, at least one. A body without a {@code Content-Type} counts as the first
+     * @return the type of the body
+     * @throws RefusedRequestException if the type is another one. It names the type and the accepted ones
+     */
+    public static String check(Request request, String... taken) {
+        String expected = String.join(" or ", taken);
+        Optional<String> encoding = encoding(request);
+        if (encoding.isPresent()) {
+            throw RefusedRequestException.unsupported(
+                    "Content-Encoding " + encoding.get() + ": expected " + expected + ", not encoded");
+        }
+        List<String> given = request.getHeaders().getValuesList(HttpHeader.CONTENT_TYPE);
+        if (given.isEmpty()) {
+            return taken[0];
+        }
+        String type = String.valueOf(given.get(0));
+        String bare = type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
+        @Nullable String charset = MimeTypes.getCharsetFromContentType(type);
+        boolean isUtf8 = charset == null || charset.equalsIgnoreCase("utf-8");
+        if (given.size() > 1 || !List.of(taken).contains(bare) || !isUtf8) {
+            throw RefusedRequestException.unsupported("Content-Type " + String.join(", ", given) + ": expected "
+                    + expected + (isUtf8 ? "" : ", in UTF-8"));
+        }
+        return bare;
+    }
+
+    /** The encoding of a body; empty if it is not encoded. */
+    public static Optional<String> encoding(Request request) {
+        return request.getHeaders().getFields(HttpHeader.CONTENT_ENCODING).stream()
+                .map(HttpField::getValue)
+                .map(String::valueOf)
+                .filter(value -> !value.strip().equalsIgnoreCase("identity"))
+                .findFirst();
+    }
+}

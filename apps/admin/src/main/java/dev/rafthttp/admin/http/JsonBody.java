@@ -1,0 +1,97 @@
+package dev.rafthttp.admin.http;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.StrictJson;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * Reads a body that is a small JSON object. No thread waits while the body arrives. Belongs to the thread that reads.
+ */
+public final class JsonBody implements RequestBody.Sink {
+    private static final int MAX_BYTES = 64 << 10;
+
+    private final Request request;
+    private final Response response;
+    private final Callback callback;
+    private final String expected;
+    private final Consumer<JsonObject> taker;
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+
+    private JsonBody(
+            Request request, Response response, Callback callback, String expected, Consumer<JsonObject> taker) {
+        this.request = request;
+        this.response = response;
+        this.callback = callback;
+        this.expected = expected;
+        this.taker = taker;
+    }
+
+    /**
+     * Reads the object and gives it to a taker, which answers the request. Refuses the request if the body is not a
+     * JSON object, if it is above 64 KiB, or if the taker throws an exception that {@link Json#statusOf} knows.
+     *
+     * @param expected describes the expected object, for errors
+     */
+    public static void read(
+            Request request, Response response, Callback callback, String expected, Consumer<JsonObject> taker) {
+        try {
+            BodyType.check(request, MessageJson.CONTENT_TYPE);
+        } catch (RefusedRequestException e) {
+            RefusedBody.refuse(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
+            return;
+        }
+        new RequestBody(request, new JsonBody(request, response, callback, expected, taker)).run();
+    }
+
+    @Override
+    public boolean bytes(ByteBuffer arrived) {
+        if (body.size() + arrived.remaining() > MAX_BYTES) {
+            refuse(RefusedRequestException.tooLarge(
+                    "the body has more than " + MAX_BYTES + " bytes: expected " + expected));
+            return false;
+        }
+        byte[] some = new byte[arrived.remaining()];
+        arrived.get(some);
+        body.writeBytes(some);
+        return true;
+    }
+
+    @Override
+    public void end() {
+        try {
+            taker.accept(object());
+        } catch (IllegalArgumentException | CannotRunException e) {
+            refuse(e);
+        }
+    }
+
+    private JsonObject object() {
+        JsonElement element;
+        try {
+            element = StrictJson.parse(ByteBuffer.wrap(body.toByteArray()));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the body is " + e.getMessage() + ": expected " + expected, e);
+        }
+        if (!element.isJsonObject()) {
+            throw new IllegalArgumentException("expected " + expected + ", not " + element);
+        }
+        return element.getAsJsonObject();
+    }
+
+    private void refuse(RuntimeException cause) {
+        RefusedBody.refuse(request, response, callback, Json.statusOf(cause), String.valueOf(cause.getMessage()));
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        RefusedBody.unreadable(request, response, callback, cause, body.size(), Json::errorOf);
+    }
+}

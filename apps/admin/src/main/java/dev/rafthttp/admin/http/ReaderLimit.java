@@ -1,0 +1,55 @@
+package dev.rafthttp.admin.http;
+
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * Refuses readers beyond a number, where answers last as long as their readers stay. Each reader costs memory, and time for
+ * each message that passes.
+ */
+public final class ReaderLimit extends Handler.Wrapper {
+    private final int max;
+    private final Map<String, Semaphore> free;
+
+    /**
+     * @param max readers of each path
+     * @param paths whose answers last
+     */
+    public ReaderLimit(int max, Handler api, String... paths) {
+        super(api);
+        this.max = max;
+        this.free = Stream.of(paths).collect(Collectors.toMap(Function.identity(), path -> new Semaphore(max)));
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        String path = Request.getPathInContext(request);
+        Semaphore places = free.get(path);
+        if (places != null) {
+            if (!places.tryAcquire()) {
+                RefusedBody.refuse(
+                        request,
+                        response,
+                        callback,
+                        HttpStatus.SERVICE_UNAVAILABLE_503,
+                        path + " has " + max + " readers already: expected at most as many as --max-node-readers says");
+                return true;
+            }
+            try {
+                Request.addCompletionListener(request, ended -> places.release());
+            } catch (Error e) {
+                places.release();
+                throw e;
+            }
+        }
+        return super.handle(request, response, callback);
+    }
+}

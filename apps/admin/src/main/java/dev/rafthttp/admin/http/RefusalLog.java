@@ -1,0 +1,111 @@
+package dev.rafthttp.admin.http;
+
+import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.server.connector.Visitors;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.regex.Pattern;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Server;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts and logs the requests that a server refuses. There is a limit of lines per reason, because a faulty program
+ * may send thousands of wrong requests, and these must not hide other mistakes. Any thread.
+ */
+public final class RefusalLog {
+    private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
+
+    /** The most characters of a path that are logged. */
+    private static final int SHOWN_CHARS = 100;
+
+    /** More than the API has. All further reasons, which must contain text of a client, share one limit. */
+    private static final int MAX_REASONS = 64;
+
+    private static final String EXPECTED = "expected ";
+
+    private static final Pattern VALUE = Pattern.compile("[0-9]+|\"[^\"]*\"");
+
+    private final Map<String, LogLimiter> limiters = new ConcurrentHashMap<>();
+    private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
+    private final LogLimiter others = new LogLimiter(System::nanoTime);
+
+    private final Visitors visitors;
+
+    private RefusalLog(Visitors visitors) {
+        this.visitors = visitors;
+    }
+
+    /** Gives a server such a log. To be called before the server starts. */
+    static void addTo(Server server, Visitors visitors) {
+        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(visitors));
+    }
+
+    /** Counts and logs a refused request, if its server has such a log. */
+    public static void refused(Request request, int status, String error) {
+        RefusalLog log = of(request);
+        if (log != null) {
+            log.counts.computeIfAbsent(status, ignored -> new LongAdder()).increment();
+            log.tell(request, status, error);
+        }
+    }
+
+    /**
+     * How many requests the server of a request has refused since its start, by status. Only statuses that occurred are
+     * listed.
+     */
+    public static SortedMap<Integer, Long> counts(Request request) {
+        SortedMap<Integer, Long> sums = new TreeMap<>();
+        RefusalLog log = of(request);
+        if (log != null) {
+            log.counts.forEach((status, count) -> sums.put(status, count.sum()));
+        }
+        return sums;
+    }
+
+    /** How many connections the server of a request has closed because of its limits, by reason. */
+    public static Map<String, Long> connections(Request request) {
+        RefusalLog log = of(request);
+        return log == null ? Map.of() : log.visitors.refused();
+    }
+
+    private static @Nullable RefusalLog of(Request request) {
+        return (RefusalLog)
+                request.getConnectionMetaData().getConnector().getServer().getAttribute(RefusalLog.class.getName());
+    }
+
+    /** The part of an error that does not depend on the request's values: what was expected. */
+    private static String reason(String error) {
+        int expected = error.indexOf(EXPECTED);
+        return VALUE.matcher(expected < 0 ? error : error.substring(expected)).replaceAll("");
+    }
+
+    private LogLimiter limiter(String reason) {
+        LogLimiter known = limiters.get(reason);
+        if (known != null) {
+            return known;
+        }
+        return limiters.size() >= MAX_REASONS
+                ? others
+                : limiters.computeIfAbsent(reason, ignored -> new LogLimiter(System::nanoTime));
+    }
+
+    private void tell(Request request, int status, String error) {
+        long suppressed = limiter(status + " " + reason(error)).acquire();
+        if (suppressed >= 0) {
+            String path = Request.getPathInContext(request);
+            LOG.warn(
+                    "{} {} is refused with {}: {}; {} more since the last such line",
+                    request.getMethod(),
+                    path.length() > SHOWN_CHARS ? path.substring(0, SHOWN_CHARS) + "…" : path,
+                    status,
+                    error,
+                    suppressed);
+        }
+    }
+}

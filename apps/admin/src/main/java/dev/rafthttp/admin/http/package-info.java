@@ -1,0 +1,8 @@
+/**
+ * The parts that the HTTP APIs of sidecar and relay share: the server, the token, and how requests are read and
+ * answered.
+ */
+@NullMarked
+package dev.rafthttp.admin.http;
+
+import org.jspecify.annotations.NullMarked;

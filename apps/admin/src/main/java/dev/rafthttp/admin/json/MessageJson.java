@@ -1,0 +1,69 @@
+package dev.rafthttp.admin.json;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.JsonFormat;
+import dev.rafthttp.raftpb.Message;
+import java.nio.ByteBuffer;
+
+/**
+ * Converts a message into JSON and back, by protobuf's JSON mapping: field names as in raft.proto, 64-bit numbers as
+ * decimal strings, bytes as base64. {@link UnnamedFields} adds what the mapping leaves out, so that no value is lost.
+ */
+public final class MessageJson {
+    /** The media type. */
+    public static final String CONTENT_TYPE = "application/json";
+
+    private static final JsonFormat.Printer PRINTER =
+            JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
+    private static final JsonFormat.Parser PARSER = JsonFormat.parser();
+
+    private MessageJson() {}
+
+    /** Writes a message on one line. Fields that are not set are left out. */
+    public static String print(Message message) {
+        String named;
+        try {
+            named = PRINTER.print(message);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("a message that has no JSON form", e);
+        }
+        if (!UnnamedFields.isAnyIn(message)) {
+            return named;
+        }
+        JsonObject json = JsonParser.parseString(named).getAsJsonObject();
+        UnnamedFields.write(message, json);
+        return json.toString();
+    }
+
+    /**
+     * Reads a message.
+     *
+     * @param utf8 one JSON object
+     * @throws IllegalArgumentException if the bytes are not JSON, or if a message has no such field. It names the place
+     *     or the field
+     */
+    public static Message parse(ByteBuffer utf8) {
+        JsonElement element = StrictJson.parse(utf8);
+        if (!element.isJsonObject()) {
+            throw new IllegalArgumentException("not a JSON object");
+        }
+        JsonObject json = element.getAsJsonObject();
+        UnnamedFields unnamed = UnnamedFields.take(json, Message.getDescriptor());
+        Message.Builder message = Message.newBuilder();
+        try {
+            PARSER.merge(json.toString(), message);
+            if (!unnamed.isEmpty()) {
+                unnamed.addTo(message, json);
+                // "unknownFields" may hold fields that raft.proto does name. The receiver will see these as ordinary
+                // fields, so the checks before sending must see them in the same way.
+                return Message.parseFrom(message.build().toByteString());
+            }
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("not a raftpb.Message: " + e.getMessage(), e);
+        }
+        return message.build();
+    }
+}

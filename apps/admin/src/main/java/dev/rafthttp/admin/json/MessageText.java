@@ -1,0 +1,41 @@
+package dev.rafthttp.admin.json;
+
+import dev.rafthttp.raftpb.Message;
+import java.util.List;
+
+/** Writes a message as one line of text in columns, for people. For programs there is {@link MessageJson}. */
+public final class MessageText {
+    private MessageText() {}
+
+    /**
+     * A line with from, to, type, term, index, entries, bytes and commit. IDs are in hexadecimal, and {@code -} means
+     * none.
+     *
+     * @param bytes the size of the message on the wire
+     */
+    public static String line(Message message, long bytes) {
+        return "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"
+                .formatted(
+                        id(message.getFrom()),
+                        id(message.getTo()),
+                        type(message),
+                        Long.toUnsignedString(message.getTerm()),
+                        Long.toUnsignedString(message.getIndex()),
+                        message.getEntriesCount(),
+                        bytes,
+                        Long.toUnsignedString(message.getCommit()));
+    }
+
+    /** The name of a message's type, or the number of an unknown type, which proto2 keeps among the unknown fields. */
+    public static String type(Message message) {
+        List<Long> unknown =
+                message.getUnknownFields().getField(Message.TYPE_FIELD_NUMBER).getVarintList();
+        return unknown.isEmpty()
+                ? message.getType().name()
+                : "type " + Long.toUnsignedString(unknown.get(unknown.size() - 1));
+    }
+
+    private static String id(long value) {
+        return value == 0 ? "-" : Long.toHexString(value);
+    }
+}

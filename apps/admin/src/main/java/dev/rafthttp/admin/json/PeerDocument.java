@@ -1,0 +1,71 @@
+package dev.rafthttp.admin.json;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.FollowerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import java.net.URI;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The status of a peer, as part of every status document that lists peers. The lanes have the form of the transport's
+ * status.
+ *
+ * @param name the name that the options give the peer, if they do
+ */
+public record PeerDocument(
+        MemberId id,
+        List<URI> urls,
+        Dialect dialect,
+        Optional<Instant> activeSince,
+        long received,
+        long impersonated,
+        Map<Lane, LaneStatus> lanes,
+        Follower follower,
+        Optional<LinkStatus> link,
+        Optional<String> name) {
+
+    /** etcd's follower statistics, but in nanoseconds, as all durations in this document. */
+    record Follower(Latency latency, Counts counts) {
+        static Follower of(FollowerStatus follower) {
+            return new Follower(
+                    new Latency(
+                            follower.currentNanos(),
+                            follower.averageNanos(),
+                            follower.standardDeviationNanos(),
+                            follower.minimumNanos(),
+                            follower.maximumNanos()),
+                    new Counts(follower.successes(), follower.failures()));
+        }
+    }
+
+    record Latency(
+            long currentNanos,
+            double averageNanos,
+            double standardDeviationNanos,
+            long minimumNanos,
+            long maximumNanos) {}
+
+    record Counts(long success, long fail) {}
+
+    /** Everything that the transport knows of a peer. */
+    public static PeerDocument of(PeerStatus peer, Optional<String> name) {
+        return new PeerDocument(
+                peer.id(),
+                peer.urls(),
+                peer.dialect(),
+                peer.activeSince(),
+                peer.received(),
+                peer.impersonated(),
+                peer.lanes(),
+                Follower.of(peer.follower()),
+                peer.link(),
+                name);
+    }
+}

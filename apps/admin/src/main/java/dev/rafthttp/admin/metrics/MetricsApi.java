@@ -1,0 +1,86 @@
+package dev.rafthttp.admin.metrics;
+
+import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.RefusalLog;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
+import io.prometheus.metrics.model.registry.Collector;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/** Answers {@code GET /metrics} in Prometheus' text format. Any thread. */
+public final class MetricsApi {
+    public static final String PATH = "/metrics";
+
+    private final PrometheusRegistry registry = new PrometheusRegistry();
+    private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
+
+    /** By status, as the last request for metrics found them. Only a request knows its server, which counts them. */
+    private volatile Map<Integer, Long> refused = Map.of();
+
+    /** The same for connections, by reason. */
+    private volatile Map<String, Long> closed = Map.of();
+
+    /** The metrics of this process. They are made for the first request, so that they do not delay the start. */
+    private static final class OfProcess {
+        private static final PrometheusRegistry REGISTRY = new PrometheusRegistry();
+
+        static {
+            JvmMetrics.builder().register(REGISTRY);
+        }
+    }
+
+    /**
+     * @param transports the metrics of all transports
+     * @param others what else there is to tell
+     */
+    public MetricsApi(PrometheusMetrics transports, List<? extends Collector> others) {
+        registry.register(transports);
+        others.forEach(registry::register);
+        registry.register(Collectors.counter(
+                "rafthttp_refused_requests_total",
+                "Requests to the HTTP API that were refused, by the status of the answer",
+                counts -> refused.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
+                "status"));
+        registry.register(Collectors.counter(
+                "rafthttp_refused_api_connections_total",
+                "Connections to the HTTP API that were closed because of a limit",
+                counts -> closed.forEach((reason, connections) -> counts.add(connections, reason)),
+                "reason"));
+    }
+
+    /**
+     * A history of some of these metrics.
+     *
+     * @param names without {@code _total}, as the library has them
+     */
+    public History history(Set<String> names) {
+        return new History(() -> registry.scrape(names::contains));
+    }
+
+    /** Answers a request. */
+    public void handle(Request request, Response response, Callback callback) throws IOException {
+        if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
+            return;
+        }
+        refused = RefusalLog.counts(request);
+        closed = RefusalLog.connections(request);
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        writer.write(text, registry.scrape());
+        writer.write(text, OfProcess.REGISTRY.scrape());
+        response.setStatus(HttpStatus.OK_200);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, writer.getContentType());
+        response.write(true, ByteBuffer.wrap(text.toByteArray()), callback);
+    }
+}

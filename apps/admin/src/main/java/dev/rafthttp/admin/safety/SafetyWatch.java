@@ -1,0 +1,137 @@
+package dev.rafthttp.admin.safety;
+
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.safety.SafetyJudge;
+import dev.rafthttp.safety.SafetyProperty;
+import dev.rafthttp.safety.SafetyReport;
+import dev.rafthttp.safety.SafetyViolation;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.metrics.Collectors;
+import io.prometheus.metrics.model.registry.Collector;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shows passing messages to a {@link SafetyJudge}, if {@code --check-safety} is given, and tells each violation: in the log, as
+ * an event, as a metric, and at {@code GET /v1/safety}. {@code DELETE /v1/safety} forgets everything. Any thread.
+ */
+public final class SafetyWatch {
+    /** The path in the API. */
+    public static final String PATH = "/v1/safety";
+
+    private static final Logger LOG = LoggerFactory.getLogger(SafetyWatch.class);
+
+    /** Empty if nothing is checked. */
+    private final Optional<SafetyJudge> judge;
+
+    private final EventLog.Room events;
+    private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
+
+    /** The judge needs a clock that does not jump. */
+    private final long startMillis = System.currentTimeMillis();
+
+    private final long startNanos = System.nanoTime();
+
+    /**
+     * @param experiment whether anything is checked
+     * @param seesAll whether the messages between all members pass, and not only those of one member
+     * @param log receives the events
+     */
+    public SafetyWatch(Experiment experiment, boolean seesAll, EventLog log) {
+        events = log.keepingAll();
+        for (SafetyProperty property : SafetyProperty.values()) {
+            counts.put(property, new LongAdder());
+        }
+        judge = experiment.checksSafety()
+                ? Optional.of(new SafetyJudge(SafetyJudge.USUAL_ENTRIES, seesAll, this::violated))
+                : Optional.empty();
+        if (judge.isPresent()) {
+            LOG.info("Raft's safety is checked in the messages that pass");
+        }
+    }
+
+    /** Checks a message that passes. Does not block. */
+    public void saw(Message message) {
+        if (judge.isPresent()) {
+            judge.get().saw(message, startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+        }
+    }
+
+    private void violated(SafetyViolation violation) {
+        LOG.error(
+                "{} is violated: {}; first: {}; then: {}",
+                violation.property().label(),
+                violation.description(),
+                violation.first(),
+                violation.second());
+        LongAdder count = counts.get(violation.property());
+        if (count != null) {
+            count.increment();
+        }
+        events.add("safety-violation", violation);
+    }
+
+    /** What was found so far; empty if nothing is checked. */
+    public Optional<SafetyReport> report() {
+        return judge.map(SafetyJudge::report);
+    }
+
+    /** Adds metrics to others; none if nothing is checked. */
+    public List<Collector> metrics(List<Collector> others) {
+        List<Collector> all = new ArrayList<>(others);
+        all.addAll(judge.map(checked -> List.of(
+                        Collectors.counter(
+                                "rafthttp_safety_checked_messages_total",
+                                "Messages in which Raft's safety properties were checked",
+                                () -> checked.report().messages()),
+                        Collectors.counter(
+                                "rafthttp_safety_violations_total",
+                                "Violations of Raft's safety properties",
+                                counter -> counts.forEach(
+                                        (property, violations) -> counter.add(violations.sum(), property.label())),
+                                "property")))
+                .orElse(List.of()));
+        return all;
+    }
+
+    /** Answers a request. */
+    public void handle(Request request, Response response, Callback callback) {
+        if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "DELETE")) {
+            return;
+        }
+        if (judge.isEmpty()) {
+            RefusedBody.answer(
+                    request,
+                    response,
+                    callback,
+                    HttpStatus.FORBIDDEN_403,
+                    Json.errorOf("nothing is checked: expected a start with " + Experiment.CHECK_SAFETY));
+        } else if (HttpMethod.DELETE.is(request.getMethod())) {
+            judge.get().forget();
+            response.setStatus(HttpStatus.NO_CONTENT_204);
+            callback.succeeded();
+        } else {
+            Json.answer(response, callback, HttpStatus.OK_200, judge.get().report());
+        }
+    }
+
+    @Override
+    public String toString() {
+        return judge.map(SafetyJudge::toString).orElse("no safety judge");
+    }
+}

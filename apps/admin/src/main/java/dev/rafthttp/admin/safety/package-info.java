@@ -1,0 +1,5 @@
+/** Checks Raft's safety properties in the messages that pass a sidecar or relay. */
+@NullMarked
+package dev.rafthttp.admin.safety;
+
+import org.jspecify.annotations.NullMarked;

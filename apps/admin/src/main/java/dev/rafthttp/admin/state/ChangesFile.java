@@ -1,0 +1,132 @@
+package dev.rafthttp.admin.state;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * A file that keeps changes of the members that were made through the API. After a restart with the same options, the
+ * process reads them again. The file holds members that were added or changed, which take precedence over the options,
+ * and members that were removed. Or it holds all members, and those of the options no longer count. Not thread-safe.
+ *
+ * @param <M> what is known of a member. Its JSON has the member's {@code id}
+ */
+public final class ChangesFile<M> {
+    private static final String CLUSTER = "cluster";
+
+    private final Path path;
+    private final JsonFile file;
+    private final ClusterId cluster;
+    private final BiFunction<MemberId, JsonObject, M> parse;
+    private final Function<M, ?> document;
+
+    /** The content of the file. */
+    private record Kept(ClusterId cluster, List<Object> put, Set<MemberId> removed, Optional<Boolean> whole) {}
+
+    /**
+     * @param path the file, which need not exist
+     * @param cluster the cluster of these members. A file of another cluster is refused
+     * @param parse reads a member. May throw whatever Gson and the project's parsers throw
+     * @param document makes the document of a member that {@link dev.rafthttp.admin.json.Documents} writes
+     */
+    public ChangesFile(
+            Path path, ClusterId cluster, BiFunction<MemberId, JsonObject, M> parse, Function<M, ?> document) {
+        this.path = path;
+        this.file = new JsonFile(path);
+        this.cluster = cluster;
+        this.parse = parse;
+        this.document = document;
+    }
+
+    /**
+     * The changes.
+     *
+     * @param <M> what is known of a member
+     * @param put members that were added or changed
+     * @param removed members that were removed
+     * @param isWhole whether {@code put} has all members, so that those of the options no longer count
+     */
+    public record Changes<M>(Map<MemberId, M> put, Set<MemberId> removed, boolean isWhole) {
+        /** No changes yet. */
+        public static <M> Changes<M> none() {
+            return new Changes<>(new LinkedHashMap<>(), new LinkedHashSet<>(), false);
+        }
+
+        /** All members, in place of those of the options. */
+        public static <M> Changes<M> whole(Map<MemberId, M> members, Set<MemberId> removed) {
+            return new Changes<>(new LinkedHashMap<>(members), new LinkedHashSet<>(removed), true);
+        }
+
+        /** Adds or changes a member, even if it had been removed. */
+        public void put(MemberId id, M member) {
+            put.put(id, member);
+            removed.remove(id);
+        }
+
+        /** Removes a member. */
+        public void remove(MemberId id) {
+            put.remove(id);
+            removed.add(id);
+        }
+    }
+
+    /**
+     * Reads the file. Returns no changes if there is none.
+     *
+     * @throws StateFileException if the file cannot be understood, or belongs to another cluster
+     */
+    public Changes<M> read() {
+        return file.read(this::changes).orElseGet(Changes::none);
+    }
+
+    private Changes<M> changes(JsonObject all) {
+        checkCluster(ClusterId.parse(all.get(CLUSTER).getAsString()));
+        JsonElement isWhole = all.get("whole");
+        Changes<M> changes =
+                isWhole != null && isWhole.getAsBoolean() ? Changes.whole(Map.of(), Set.of()) : Changes.none();
+        for (JsonElement element : all.getAsJsonArray("put")) {
+            JsonObject member = element.getAsJsonObject();
+            MemberId id = MemberId.parse(member.get("id").getAsString());
+            changes.put(id, parse.apply(id, member));
+        }
+        for (JsonElement id : all.getAsJsonArray("removed")) {
+            changes.remove(MemberId.parse(id.getAsString()));
+        }
+        return changes;
+    }
+
+    /**
+     * Refuses the file of another cluster. Its members could not be told apart by their IDs, which users may choose.
+     */
+    private void checkCluster(ClusterId kept) {
+        if (!kept.equals(cluster)) {
+            throw new StateFileException(
+                    path,
+                    "is of cluster " + kept + ", not of this cluster, " + cluster
+                            + ": use another --state-dir, or move the file away");
+        }
+    }
+
+    /**
+     * Replaces the file, in one step.
+     *
+     * @throws StateFileException if it cannot be written
+     */
+    public void write(Changes<M> changes) {
+        List<Object> put = new ArrayList<>();
+        changes.put().values().forEach(member -> put.add(document.apply(member)));
+        Optional<Boolean> whole = changes.isWhole() ? Optional.of(true) : Optional.empty();
+        file.write(new Kept(cluster, put, changes.removed(), whole));
+    }
+}

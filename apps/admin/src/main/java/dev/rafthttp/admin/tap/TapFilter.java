@@ -1,0 +1,62 @@
+package dev.rafthttp.admin.tap;
+
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.http.PathId;
+import dev.rafthttp.admin.json.MessageText;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import org.eclipse.jetty.util.Fields;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects the messages that a reader of the tap sees.
+ *
+ * @param from only messages from this member; empty for all
+ * @param to only messages to this member; empty for all
+ * @param type only messages of this type; null for all
+ */
+record TapFilter(
+        OptionalLong from, OptionalLong to, @Nullable MessageType type) {
+    private static final Set<String> NAMES = Set.of("from", "to", "type");
+
+    /**
+     * Reads a query.
+     *
+     * @throws IllegalArgumentException if a value is wrong. It tells what was expected
+     */
+    static TapFilter of(Fields query) {
+        Set<String> unknown = new TreeSet<>(query.getNames());
+        unknown.removeAll(NAMES);
+        if (!unknown.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "query parameter " + String.join(", ", unknown) + ": expected from, to or type");
+        }
+        return new TapFilter(id(query.getValue("from")), id(query.getValue("to")), type(query.getValue("type")));
+    }
+
+    private static OptionalLong id(@Nullable String hex) {
+        return hex == null
+                ? OptionalLong.empty()
+                : OptionalLong.of(PathId.parse(hex).value());
+    }
+
+    private static @Nullable MessageType type(@Nullable String name) {
+        if (name == null) {
+            return null;
+        }
+        try {
+            return MessageType.valueOf(name);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "type " + name + ": expected a message type of raftpb, such as MsgApp", e);
+        }
+    }
+
+    boolean shows(Message message) {
+        return (from.isEmpty() || from.getAsLong() == message.getFrom())
+                && (to.isEmpty() || to.getAsLong() == message.getTo())
+                && (type == null || type.name().equals(MessageText.type(message)));
+    }
+}

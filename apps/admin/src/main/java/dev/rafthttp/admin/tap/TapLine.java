@@ -1,0 +1,42 @@
+package dev.rafthttp.admin.tap;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.MessageText;
+import java.time.Instant;
+
+/** The format of the tap's lines. */
+enum TapLine {
+    /** Text in columns. */
+    TEXT {
+        @Override
+        String of(Instant time, Message message) {
+            return time + "  " + MessageText.line(message, message.getSerializedSize());
+        }
+
+        @Override
+        String missed(long messages) {
+            return "… " + messages + " messages missed: they came faster than they were read";
+        }
+    },
+    /** A JSON object with the whole message. */
+    JSON {
+        @Override
+        String of(Instant time, Message message) {
+            return "{\"time\":\"" + time + "\",\"bytes\":" + message.getSerializedSize() + ",\"message\":"
+                    + MessageJson.print(message) + "}";
+        }
+
+        @Override
+        String missed(long messages) {
+            JsonObject json = new JsonObject();
+            json.addProperty("missed", messages);
+            return json.toString();
+        }
+    };
+
+    abstract String of(Instant time, Message message);
+
+    abstract String missed(long messages);
+}

@@ -1,0 +1,56 @@
+package dev.rafthttp.admin.events;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.admin.http.Json;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives any {@code Last-Event-ID} to the log of events. In an input, {@code RUN} stands for the ID of the log's run. */
+public class LastEventIdFuzzTest {
+    private static final int ALLOCATED_PER_BYTE = 1_000;
+    private static final int EVENTS = 3;
+    private static final EventLog LOG = log();
+
+    /** Jazzer's entry. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, LastEventIdFuzzTest::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldTellWhatIsNewOrRefuseWhateverTheReaderSawLast(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(byte[] input) {
+        String id = new String(input, StandardCharsets.ISO_8859_1).replace("RUN", LOG.run());
+        String page;
+        try {
+            page = new String(LOG.pages(id).next(), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException refused) {
+            assertThat(refused).hasMessageContaining("expected the id of an event");
+            return;
+        }
+        assertThat(page)
+                .startsWith("id: " + LOG.run() + "-")
+                .contains("\nevent: run\n")
+                .endsWith("\n\n");
+        if (!id.startsWith(LOG.run())) {
+            assertThat(page.split("event: happened", -1)).hasSize(EVENTS + 1);
+        }
+        assertThat(page).doesNotContain("\"events\":-");
+    }
+
+    private static EventLog log() {
+        EventLog log = new EventLog();
+        EventLog.Room room = log.keepingAll();
+        for (int i = 0; i < EVENTS; i++) {
+            room.add("happened", Json.ok());
+        }
+        return log;
+    }
+}

@@ -1,0 +1,180 @@
+package dev.rafthttp.admin.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonParser;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.testkit.Seed;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.raftpb.Message;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FaultInjectorTest {
+    private static final Duration LIMIT = Duration.ofSeconds(20);
+
+    private final FaultInjector faults = new FaultInjector();
+    private final RecordingWay way = new RecordingWay();
+
+    /** What happened, as text: the commit of a heartbeat that was sent, or what else was done. */
+    private static final class RecordingWay implements Way {
+        private final List<String> events = new CopyOnWriteArrayList<>();
+
+        @Override
+        public CompletionStage<Void> send(Message message) {
+            events.add(message.getFrom() + ":" + message.getCommit());
+            return RaftCallback.TAKEN;
+        }
+
+        @Override
+        public void cut(Message message) {
+            events.add("cut " + message.getCommit());
+        }
+
+        @Override
+        public void dropped(Message message, String reason) {
+            events.add(reason + " " + message.getCommit());
+        }
+    }
+
+    @AfterEach
+    void close() {
+        faults.close();
+    }
+
+    private void set(String rule) {
+        set(1, rule);
+    }
+
+    private void set(long seed, String rules) {
+        faults.set(FaultPlan.parse(
+                JsonParser.parseString("{\"seed\":" + seed + ",\"rules\":[" + rules + "]}")
+                        .getAsJsonObject(),
+                name -> Optional.empty()));
+    }
+
+    private void pass(int first, int last) {
+        for (int commit = first; commit <= last; commit++) {
+            assertThat(faults.pass(TestMessages.heartbeat(commit), way)).isNotNull();
+        }
+    }
+
+    @Test
+    void shouldSendEverythingWhenThereIsNoRule() {
+        pass(1, 3);
+
+        assertThat(way.events).containsExactly("1:1", "1:2", "1:3");
+    }
+
+    @Test
+    void shouldLoseOnlyWhatARuleIsFor() {
+        set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
+        pass(1, 3);
+        Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
+        assertThat(faults.pass(other, way) == RaftCallback.TAKEN).isTrue();
+        assertThat(faults.pass(TestMessages.app(5), way) == RaftCallback.TAKEN).isTrue();
+
+        assertThat(way.events).containsExactly("fault 1", "fault 2", "1:3", "2:4", "1:0");
+        RuleDocument rule = faults.document().rules().get(0);
+        assertThat(rule.matched()).isEqualTo(3);
+        assertThat(rule.applied()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldCloseTheStreamWhenItIsCut() {
+        set("{\"action\":\"cut\",\"limit\":1}");
+        pass(1, 2);
+
+        assertThat(way.events).containsExactly("fault 1", "cut 1", "1:2");
+    }
+
+    @Test
+    void shouldSendTwiceWhenDuplicated() {
+        set("{\"action\":\"duplicate\"}");
+        pass(1, 2);
+
+        assertThat(way.events).containsExactly("1:1", "1:1", "1:2", "1:2");
+    }
+
+    @Test
+    void shouldSwapNeighboursWhenReordered() {
+        set("{\"action\":\"reorder\",\"delay\":\"60m\"}");
+        pass(1, 4);
+
+        assertThat(way.events).containsExactly("1:2", "1:1", "1:4", "1:3");
+    }
+
+    @Test
+    void shouldSendAReorderedMessageWhenNoOtherComes() {
+        set("{\"action\":\"reorder\",\"delay\":\"1ms\"}");
+        pass(1, 1);
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(way.events).containsExactly("1:1"));
+    }
+
+    @Test
+    void shouldBeOvertakenWhenDelayed() {
+        set("{\"action\":\"delay\",\"delay\":\"50ms\",\"limit\":1}");
+        pass(1, 3);
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(way.events).contains("1:1"));
+        assertThat(way.events).containsSubsequence("1:2", "1:3");
+    }
+
+    @Test
+    void shouldDropWhatIsOverTheBoundWhenTooManyAreDelayed() {
+        set("{\"action\":\"delay\",\"delay\":\"60m\"}");
+        pass(1, DelayedMessages.MAX_MESSAGES + 2);
+
+        assertThat(way.events)
+                .containsExactly(
+                        "fault_delay_full " + (DelayedMessages.MAX_MESSAGES + 1),
+                        "fault_delay_full " + (DelayedMessages.MAX_MESSAGES + 2));
+        assertThat(faults.document().rules().get(0).overflowed()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldHoldTheStreamBackUntilItsTurnWhenThrottled() {
+        int bytes = TestMessages.heartbeat(1).getSerializedSize();
+        set("{\"action\":\"throttle\",\"bytesPerSecond\":" + bytes * 20 + "}");
+        CompletionStage<Void> first = faults.pass(TestMessages.heartbeat(1), way);
+        CompletionStage<Void> second = faults.pass(TestMessages.heartbeat(2), way);
+
+        assertThat(first == RaftCallback.TAKEN).isFalse();
+        await().atMost(LIMIT).until(second.toCompletableFuture()::isDone);
+        assertThat(first.toCompletableFuture()).isDone();
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(way.events).containsExactly("1:1", "1:2"));
+    }
+
+    private List<String> lost(long seed, boolean othersCome) {
+        set(seed, "{\"action\":\"drop\",\"probability\":0.3,\"from\":\"1\"},{\"action\":\"drop\",\"from\":\"2\"}");
+        RecordingWay recorded = new RecordingWay();
+        for (int commit = 1; commit <= 1_000; commit++) {
+            assertThat(faults.pass(TestMessages.heartbeat(commit), recorded)).isNotNull();
+            if (othersCome) {
+                Message other = TestMessages.fromPeer(TestMessages.heartbeat(0));
+                assertThat(faults.pass(other, new RecordingWay())).isNotNull();
+            }
+        }
+        List<String> lost = new ArrayList<>(recorded.events);
+        lost.removeIf(event -> !event.startsWith("fault"));
+        return lost;
+    }
+
+    @Test
+    void shouldHitTheSameMessagesWhenTheSeedIsTheSame() {
+        long seed = Seed.or(4711);
+        List<String> once = lost(seed, false);
+
+        assertThat(once).as(Seed.howToRepeat(seed)).hasSizeBetween(200, 400);
+        assertThat(lost(seed, true)).isEqualTo(once);
+        assertThat(lost(seed + 1, false)).isNotEqualTo(once);
+    }
+}

@@ -1,0 +1,159 @@
+package dev.rafthttp.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsVersion;
+import dev.rafthttp.tls.TrustedCa;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import javax.net.ssl.SSLSocket;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An API with a certificate and a token, and the client of this project. */
+class ApiTlsTest {
+    private static final Optional<String> SECRET = Optional.of("secret");
+
+    private final TestCa ca = new TestCa("ca");
+    private final URI url = URI.create("https://" + FreeUrls.next().getAuthority());
+
+    @TempDir
+    private Path folder;
+
+    private PeerTls files;
+    private ApiServer server;
+
+    @BeforeEach
+    void start() throws IOException {
+        PeerTls issued = ca.mutual(folder, "node", "127.0.0.1");
+        files = PeerTls.of(issued.certFile(), issued.keyFile())
+                .speaking(new TlsProtocol(TlsVersion.TLS_1_3, TlsVersion.TLS_1_3, List.of()));
+        Path token = Files.writeString(folder.resolve("token"), SECRET.orElseThrow());
+        server = new ApiServer(
+                url, Optional.of(TokenFile.read(token)), Optional.of(files), new Handler.Abstract.NonBlocking() {
+                    @Override
+                    public boolean handle(Request request, Response response, Callback callback) {
+                        Content.Sink.write(response, true, "hello", callback);
+                        return true;
+                    }
+                });
+        server.start();
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+    }
+
+    private TrustedCa trusted(TestCa issuer) throws IOException {
+        return TrustedCa.read(Files.writeString(folder.resolve("trusted.pem"), issuer.pem()));
+    }
+
+    private String ask(Optional<String> token, TestCa issuer, Map<String, String> headers) throws Exception {
+        try (SidecarHttp http = new SidecarHttp(url, token.map(secret -> () -> secret), Optional.of(trusted(issuer)))) {
+            http.start();
+            return ask(http, headers);
+        }
+    }
+
+    private static String ask(SidecarHttp http, Map<String, String> headers) throws Exception {
+        try (InputStream answer = http.get("/v1/status", headers)) {
+            return new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    @Test
+    void shouldAnswerWhenTheClientTrustsTheCaAndHasTheToken() throws Exception {
+        assertThat(ask(SECRET, ca, Map.of())).isEqualTo("hello");
+        assertThatThrownBy(() -> ask(Optional.empty(), ca, Map.of())).hasMessageContaining("it answered 401");
+    }
+
+    @Test
+    void shouldBeToldNothingWhenItsCertificateIsOfAnotherCa() {
+        assertThatThrownBy(() -> ask(SECRET, new TestCa("other"), Map.of()))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("PKIX path");
+    }
+
+    @Test
+    void shouldRefuseAPageWhenItIsOfAnotherScheme() throws Exception {
+        assertThat(ask(SECRET, ca, Map.of("Origin", "https://" + url.getAuthority())))
+                .isEqualTo("hello");
+        assertThatThrownBy(() -> ask(SECRET, ca, Map.of("Origin", "http://" + url.getAuthority())))
+                .hasMessageContaining("it answered 403");
+    }
+
+    @Test
+    void shouldShowTheNewCertificateWhenTheFilesHaveChanged() throws Exception {
+        X509Certificate first = shown();
+
+        ca.mutual(folder, "node", "127.0.0.1");
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> !shown().equals(first));
+        assertThat(ask(SECRET, ca, Map.of())).isEqualTo("hello");
+    }
+
+    @Test
+    void shouldAnswerARunningClientWhenTokenAndCaAreRenewed() throws Exception {
+        TokenFile token = TokenFile.read(folder.resolve("token"));
+        TestCa next = new TestCa("next");
+        try (SidecarHttp http = new SidecarHttp(url, Optional.of(token), Optional.of(trusted(ca)))) {
+            http.start();
+            // Each time over a new connection.
+            Map<String, String> close = Map.of("Connection", "close");
+            assertThat(ask(http, close)).isEqualTo("hello");
+
+            Files.writeString(token.path(), "new");
+            next.mutual(folder, "node", "127.0.0.1");
+            Files.writeString(folder.resolve("trusted.pem"), next.pem());
+
+            await().atMost(Duration.ofSeconds(60))
+                    .ignoreExceptions()
+                    .untilAsserted(() -> assertThat(ask(http, close)).isEqualTo("hello"));
+        }
+        assertThatThrownBy(() -> ask(SECRET, next, Map.of())).hasMessageContaining("it answered 401");
+    }
+
+    @Test
+    void shouldRefuseAClientWhenItsVersionIsTooOld() throws IOException {
+        try (SSLSocket socket = connect()) {
+            socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+
+            assertThatThrownBy(socket::startHandshake).hasMessageContaining("protocol_version");
+        }
+    }
+
+    private SSLSocket connect() throws IOException {
+        return (SSLSocket) trusted(ca).newContext().getSocketFactory().createSocket("127.0.0.1", url.getPort());
+    }
+
+    private X509Certificate shown() throws IOException {
+        try (SSLSocket socket = connect()) {
+            return (X509Certificate) socket.getSession().getPeerCertificates()[0];
+        }
+    }
+}

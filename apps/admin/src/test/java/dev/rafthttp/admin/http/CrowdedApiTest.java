@@ -1,0 +1,117 @@
+package dev.rafthttp.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** An API with more clients than it has room for. */
+class CrowdedApiTest {
+    private static final int CONNECTIONS = 16;
+    private static final int READERS = 2;
+
+    private final URI url = FreeUrls.next();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final List<Socket> crowd = new ArrayList<>();
+    private ApiServer server;
+
+    /** Answers {@code /last} with a head, and never ends that answer. */
+    private static final class Lasting extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            if (Request.getPathInContext(request).equals("/last")) {
+                response.write(false, null, Callback.NOOP);
+            } else {
+                Json.answer(response, callback, 200, Json.ok());
+            }
+            return true;
+        }
+    }
+
+    @BeforeEach
+    void start() {
+        server = new ApiServer(
+                url,
+                Optional.empty(),
+                Optional.empty(),
+                new ReaderLimit(READERS, new Lasting(), "/last"),
+                CONNECTIONS,
+                () -> {});
+        server.start();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        for (Socket each : crowd) {
+            each.close();
+        }
+        server.close();
+    }
+
+    private void open(int connections, String beginning) throws IOException {
+        for (int i = 0; i < connections; i++) {
+            Socket socket = new Socket(InetAddress.getLoopbackAddress(), url.getPort());
+            crowd.add(socket);
+            socket.getOutputStream().write(beginning.getBytes(StandardCharsets.US_ASCII));
+        }
+    }
+
+    private HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        return http.send(HttpRequest.newBuilder(url.resolve(path)).build(), BodyHandlers.ofString());
+    }
+
+    @Test
+    void shouldAnswerWhenOthersHoldConnectionsWithoutARequest() throws Exception {
+        open(20 * CONNECTIONS, "GET / HT");
+
+        assertThat(get("/").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void shouldRefuseReadersBeyondTheirNumberUntilOneLeaves() throws Exception {
+        open(READERS, "GET /last HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+        for (Socket reader : crowd) {
+            assertThat(reader.getInputStream().read()).isEqualTo('H');
+        }
+
+        HttpResponse<String> refused = get("/last");
+
+        assertThat(refused.statusCode()).isEqualTo(503);
+        assertThat(refused.body()).contains("/last has 2 readers already");
+        assertThat(get("/").statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void shouldKeepTheConnectionOfAUserWhenOthersAskForWhatNeedsNoToken() throws Exception {
+        String request = "GET /status HTTP/1.1\r\nHost: localhost\r\n";
+        open(1, request + "\r\n");
+        Socket user = crowd.get(0);
+        assertThat(user.getInputStream().read()).isEqualTo('H');
+
+        for (int i = 1; i <= 2 * CONNECTIONS; i++) {
+            open(1, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            assertThat(crowd.get(i).getInputStream().read()).isEqualTo('H');
+        }
+
+        user.getOutputStream().write((request + "Connection: close\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+        assertThat(user.getInputStream()).asString(StandardCharsets.US_ASCII).contains("HTTP/1.1 200 ");
+    }
+}

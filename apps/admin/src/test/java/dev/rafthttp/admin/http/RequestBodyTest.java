@@ -1,0 +1,93 @@
+package dev.rafthttp.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.ManualExecutor;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Components;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.util.thread.ThreadPool;
+import org.junit.jupiter.api.Test;
+
+class RequestBodyTest {
+    private final Queue<Content.Chunk> arrived = new ArrayDeque<>();
+    private final ManualExecutor pool = new ManualExecutor();
+    private final ThreadPool threads = Doing.as(ThreadPool.class, (method, given) -> {
+        pool.execute((Runnable) given[0]);
+        return null;
+    });
+    private final Queue<Runnable> demands = new ArrayDeque<>();
+    private final Counted counted = new Counted();
+
+    private static final class Counted implements RequestBody.Sink {
+        private int pieces;
+        private int due;
+
+        @Override
+        public int dueBytes(int arriving) {
+            return due;
+        }
+
+        @Override
+        public boolean bytes(ByteBuffer some) {
+            pieces++;
+            return true;
+        }
+
+        @Override
+        public void end() {
+            throw new AssertionError("there is more to come");
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            throw new AssertionError(cause);
+        }
+
+        @Override
+        public boolean mayBlock() {
+            return false;
+        }
+    }
+
+    private Object answer(String method, Object[] given) {
+        return switch (method) {
+            case "read" -> arrived.poll();
+            case "demand" -> demands.add((Runnable) given[0]);
+            case "getComponents" -> Doing.as(Components.class, (name, none) -> threads);
+            default -> throw new AssertionError(method);
+        };
+    }
+
+    @Test
+    void shouldLeaveTheSelectorAfterItsTurnWhenThePiecesHaveOneByteEach() {
+        new RequestBody(Doing.as(Request.class, this::answer), counted).run();
+        for (int i = 0; i < 1_000; i++) {
+            arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
+        }
+
+        demands.remove().run();
+        assertThat(counted.pieces).isBetween(100, 999);
+        pool.runNext();
+
+        assertThat(counted.pieces).isEqualTo(1_000);
+    }
+
+    @Test
+    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage() {
+        new RequestBody(Doing.as(Request.class, this::answer), counted).run();
+        counted.due = 1 << 20;
+        arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
+
+        demands.remove().run();
+
+        assertThat(counted.pieces).isZero();
+        pool.runNext();
+        assertThat(counted.pieces).isOne();
+        assertThat(demands).hasSize(1);
+    }
+}

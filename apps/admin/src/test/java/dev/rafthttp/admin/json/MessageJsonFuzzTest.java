@@ -1,0 +1,46 @@
+package dev.rafthttp.admin.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.raftpb.Message;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives any JSON to what reads a message, and any message to what writes it as JSON. */
+public class MessageJsonFuzzTest {
+    private static final int ALLOCATED_PER_BYTE = 10_000;
+
+    /** Jazzer's entry. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, MessageJsonFuzzTest::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldReadWhatItWritesOrRefuseWhateverArrives(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(byte[] input) {
+        Message message;
+        try {
+            message = input.length > 0 && input[0] == '{'
+                    ? MessageJson.parse(ByteBuffer.wrap(input))
+                    : Message.parseFrom(input);
+        } catch (IllegalArgumentException | InvalidProtocolBufferException refused) {
+            assertThat(refused.getMessage()).isNotBlank();
+            return;
+        }
+        String json = MessageJson.print(message);
+        assertThat(json).doesNotContain("\n");
+        Message again = MessageJson.parse(ByteBuffer.wrap(json.getBytes(StandardCharsets.UTF_8)));
+        if (!again.equals(message)) {
+            throw new AssertionError(json + "\nis read as\n" + MessageJson.print(again));
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package dev.rafthttp.cli;
+
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.decode.DecodeCommand;
+import dev.rafthttp.cli.sidecar.SidecarCommand;
+import dev.rafthttp.cli.relay.RelayCommand;
+import dev.rafthttp.cli.tap.TapCommand;
+import dev.rafthttp.cli.trace.CheckCommand;
+import dev.rafthttp.cli.trace.RecordCommand;
+import dev.rafthttp.cli.trace.ReplayCommand;
+import dev.rafthttp.cli.verify.VerifyNodeCommand;
+import java.io.PrintStream;
+import java.security.Security;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+
+/** Runs {@code rafthttp COMMAND}. */
+public final class Main {
+    /**
+     * Java's defaults are 30 s for an address and 10 s for a failed lookup. That is too long if a peer moves, or comes
+     * back.
+     */
+    private static final String KEEP_ADDRESSES_SECONDS = "1";
+
+    /** The exit status after an Error, such as a lack of memory: nobody knows which state it left behind. */
+    private static final int IN_DOUBT = 3;
+
+    private Main() {}
+
+    public static void main(String[] args) {
+        Security.setProperty("networkaddress.cache.ttl", KEEP_ADDRESSES_SECONDS);
+        Security.setProperty("networkaddress.cache.negative.ttl", KEEP_ADDRESSES_SECONDS);
+        Thread.setDefaultUncaughtExceptionHandler(Main::uncaught);
+        CountDownLatch stop = new CountDownLatch(1);
+        CompletableFuture<Integer> status = new CompletableFuture<>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
+        try {
+            status.complete(run(args, System.getenv(), System.out, System.err, stop));
+        } finally {
+            // Changes nothing, except after an unexpected exception.
+            status.complete(CommandLine.ExitCode.SOFTWARE);
+        }
+        System.exit(status.join());
+    }
+
+    /** Ends the process after an Error, because its state is not certain. A supervisor can then start a new one. */
+    private static void uncaught(Thread thread, Throwable failure) {
+        try {
+            LoggerFactory.getLogger(Main.class).error("thread {} failed", thread.getName(), failure);
+        } finally {
+            if (failure instanceof Error) {
+                Runtime.getRuntime().halt(IN_DOUBT);
+            }
+        }
+    }
+
+    /**
+     * Runs on SIGTERM and Ctrl-C. Waits until the command has closed what it opened, and ends the process with the
+     * command's status; the JVM alone would use the signal's.
+     */
+    private static void endInOrder(CountDownLatch stop, CompletableFuture<Integer> status) {
+        stop.countDown();
+        Runtime.getRuntime().halt(status.join());
+    }
+
+    /**
+     * Runs a command line, and returns its exit status when the command has ended.
+     *
+     * @param stop ends a command that runs until it is stopped, when it is counted down
+     */
+    static int run(
+            String[] args, Map<String, String> environment, PrintStream out, PrintStream err, CountDownLatch stop) {
+        return Commands.run(
+                args,
+                environment,
+                out,
+                err,
+                mistakes -> List.of(
+                        new SidecarCommand(mistakes, stop),
+                        new RelayCommand(mistakes, out, err, stop),
+                        new TapCommand(mistakes, out, stop),
+                        new DecodeCommand(mistakes, System.in, out, err),
+                        new RecordCommand(mistakes, stop),
+                        new CheckCommand(mistakes, out, err),
+                        new ReplayCommand(mistakes, out, err, stop),
+                        new VerifyNodeCommand(mistakes, out, stop),
+                        new MemberIdCommand(mistakes, out)));
+    }
+}

@@ -1,0 +1,118 @@
+package dev.rafthttp.cli.decode;
+
+import dev.rafthttp.codec.FrameDecoder;
+import dev.rafthttp.error.CorruptFrameException;
+import dev.rafthttp.error.FrameTooLargeException;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+
+/**
+ * Reads a captured body from its first byte to its last. It never holds more than one frame in memory. Belongs to one
+ * thread.
+ */
+final class CaptureReader implements FrameDecoder.FrameSink {
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private final InputStream in;
+    private final FrameDecoder decoder;
+    private final Printer printer;
+
+    /** The offset of the next frame to be printed. */
+    private long frameStart;
+
+    /** The type of the last message. */
+    private MessageType type = MessageType.MsgHup;
+
+    /** Prints what is read. */
+    interface Printer {
+        /**
+         * Prints a message.
+         *
+         * @param offset the offset of its frame
+         * @param bytes the size of its frame
+         */
+        void message(long offset, Message message, long bytes);
+
+        /** Prints a link heartbeat. */
+        void linkHeartbeat(long offset, long bytes);
+
+        /** Prints the size of the database that follows a snapshot's message. */
+        void database(long offset, long bytes);
+
+        /** Writes out what has been printed so far, and tells whether anybody still reads it. */
+        boolean isRead();
+    }
+
+    CaptureReader(InputStream in, FrameDecoder decoder, Printer printer) {
+        this.in = in;
+        this.decoder = decoder;
+        this.printer = printer;
+    }
+
+    /**
+     * Reads a stream of frames to its end, or until nobody reads what is printed.
+     *
+     * @throws CorruptFrameException if the bytes are not frames
+     * @throws FrameTooLargeException if a frame announces a size above the limit
+     */
+    void readFrames() throws IOException {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+            decoder.decode(ByteBuffer.wrap(buffer, 0, read), this);
+            if (!printer.isRead()) {
+                return;
+            }
+        }
+        failUnlessWhole();
+    }
+
+    /**
+     * Reads one message, and counts the bytes of the database that follows it.
+     *
+     * @throws CorruptFrameException as {@link #readFrames}
+     * @throws FrameTooLargeException as {@link #readFrames}
+     */
+    void readSnapshot() throws IOException {
+        FirstFrame.read(in, decoder, this);
+        if (frameStart == 0) {
+            throw new CorruptFrameException(decoder.offset(), "the capture ends within the snapshot's message");
+        }
+        if (type != MessageType.MsgSnap) {
+            throw new CorruptFrameException(
+                    0, "a snapshot begins with a MsgSnap, and this capture with another message");
+        }
+        if (!printer.isRead()) {
+            return;
+        }
+        byte[] buffer = new byte[BUFFER_BYTES];
+        long database = 0;
+        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+            database += read;
+        }
+        printer.database(frameStart, database);
+    }
+
+    private void failUnlessWhole() {
+        if (!decoder.isAtFrameBoundary()) {
+            throw new CorruptFrameException(
+                    decoder.offset(), "the capture ends within the frame that begins at offset " + frameStart);
+        }
+    }
+
+    @Override
+    public boolean message(Message message, int encodedBytes) {
+        type = message.getType();
+        printer.message(frameStart, message, decoder.offset() - frameStart);
+        frameStart = decoder.offset();
+        return true;
+    }
+
+    @Override
+    public void linkHeartbeat() {
+        printer.linkHeartbeat(frameStart, decoder.offset() - frameStart);
+        frameStart = decoder.offset();
+    }
+}

@@ -1,0 +1,33 @@
+package dev.rafthttp.cli.options;
+
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Values;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options for experiments with a cluster, which sidecar and relay share. */
+public final class ExperimentOptions {
+    @Option(
+            names = Experiment.CHECK_SAFETY,
+            paramLabel = "true|false",
+            arity = "0..1",
+            fallbackValue = "true",
+            description = "check Raft's safety properties in the messages that pass (default false)")
+    public @Nullable String checkSafety;
+
+    @Option(
+            names = Experiment.ENABLE_FAULTS,
+            paramLabel = "true|false",
+            arity = "0..1",
+            fallbackValue = "true",
+            description = "let PUT /v1/faults lose, delay, repeat and reorder messages on purpose (default false)")
+    public @Nullable String enableFaults;
+
+    /** Reads the options. Wrong ones are added to the mistakes. */
+    public Experiment check(Mistakes mistakes) {
+        return new Experiment(
+                Values.truth(Experiment.CHECK_SAFETY, checkSafety, mistakes).orElse(false),
+                Values.truth(Experiment.ENABLE_FAULTS, enableFaults, mistakes).orElse(false));
+    }
+}

@@ -1,0 +1,25 @@
+package dev.rafthttp.cli.options;
+
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.admin.config.Mistakes;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option for the folder in which a command keeps what was changed through its API. */
+public final class StateOptions {
+    @Option(
+            names = Folders.STATE_DIR,
+            paramLabel = "DIR",
+            description =
+                    "where changes that are made through the API are kept (default ./ID.rafthttp/state of a sidecar,"
+                            + " ./ID.rafthttp/relay of a relay; ID is the member's or, without --local, the cluster's)")
+    public @Nullable String stateDir;
+
+    /** Reads the folder; empty if none is given, or a wrong one, which is added to the mistakes. */
+    public Optional<Path> check(Mistakes mistakes) {
+        return Values.path(Folders.STATE_DIR, stateDir, "a folder", mistakes);
+    }
+}

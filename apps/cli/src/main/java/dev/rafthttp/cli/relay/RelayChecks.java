@@ -1,0 +1,237 @@
+package dev.rafthttp.cli.relay;
+
+import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.ClusterIdentity;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.cli.options.ClusterOptions;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.faults.FaultScript;
+import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the relay's options, each alone and all together, and reports every mistake. Used once. */
+final class RelayChecks {
+    private final RelayFlags flags;
+    private final Mistakes mistakes;
+    private final LogNames called;
+    private final Set<String> names;
+    private final Map<String, List<URI>> fronts;
+    private final Map<String, URI> targets;
+    private final Map<String, URI> uplinks;
+    private final Map<String, MemberId> givenIds;
+
+    /** @param called what members are called, once the relay runs */
+    RelayChecks(RelayFlags flags, Mistakes mistakes, LogNames called) {
+        this.flags = flags;
+        this.mistakes = mistakes;
+        this.called = called;
+        this.names = flags.cluster.names();
+        this.fronts = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, mistakes);
+        this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.targets, mistakes);
+        this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.uplinks, mistakes);
+        this.givenIds =
+                NamedValues.parseSingle(RelayFlags.MEMBER_IDS, flags.memberIds, MemberId::parse, Values.ID, mistakes);
+    }
+
+    /** @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake */
+    RelayOptions conclude() {
+        if (names.isEmpty()) {
+            mistakes.missing(ClusterOptions.INITIAL_CLUSTER, "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member");
+        } else {
+            checkForm();
+            checkNames();
+        }
+        Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.listenUplink, mistakes);
+        Optional<URI> listenNode = flags.api.address(mistakes);
+        Optional<TokenFile> token = flags.api.token(mistakes);
+        Optional<PeerTls> nodeTls = flags.api.tls(listenNode, mistakes);
+        checkPlaces(listenUplink, listenNode);
+        Optional<PeerTls> tls = flags.tls.check(urls(listenUplink), called::of, mistakes);
+        Optional<ClusterId> cluster = clusterId();
+        Duration grace = flags.shutdown.check(mistakes);
+        Optional<Path> stateDir = flags.state.check(mistakes);
+        Limits limits = flags.limits.check(mistakes);
+        Experiment experiment = flags.experiment.check(mistakes);
+        Map<String, MemberId> ids = mistakes.isEmpty() ? ids() : Map.of();
+        Optional<FaultScript> script = mistakes.isEmpty() ? script(ids) : Optional.empty();
+        mistakes.throwIfAny();
+        Optional<MemberId> local = Optional.ofNullable(flags.local).map(ids::get);
+        Topology topology = new Topology(
+                cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())), local, listenUplink, tls);
+        return new RelayOptions(
+                topology,
+                members(ids, topology),
+                listenNode.orElseThrow(),
+                token,
+                nodeTls,
+                grace,
+                stateDir.orElseGet(
+                        () -> Folders.usual(local.<Object>map(id -> id).orElse(topology.cluster()), "relay")),
+                limits,
+                script.isPresent() ? experiment.withFaults() : experiment,
+                script);
+    }
+
+    private void checkForm() {
+        if (flags.local == null) {
+            if (flags.listenUplink != null || flags.uplinks != null) {
+                mistakes.missing(
+                        RelayFlags.LOCAL,
+                        "a name in " + ClusterOptions.INITIAL_CLUSTER + ", since there is "
+                                + (flags.uplinks == null ? RelayFlags.LISTEN_UPLINK : RelayFlags.UPLINKS));
+            } else {
+                require(RelayFlags.TARGETS, flags.targets, names);
+            }
+            return;
+        }
+        if (!names.contains(flags.local)) {
+            mistakes.add(RelayFlags.LOCAL, flags.local, "a name in " + ClusterOptions.INITIAL_CLUSTER);
+            return;
+        }
+        if (flags.listenUplink == null) {
+            mistakes.missing(
+                    RelayFlags.LISTEN_UPLINK, HttpUrl.EXPECTED_OF_PEER + ", since there is " + RelayFlags.LOCAL);
+        }
+        require(RelayFlags.TARGETS, flags.targets, Set.of(flags.local));
+        List<String> others = new ArrayList<>(names);
+        others.remove(flags.local);
+        require(RelayFlags.UPLINKS, flags.uplinks, others);
+    }
+
+    private void require(String option, @Nullable String given, Iterable<String> required) {
+        Set<String> there = NamedValues.names(given);
+        for (String name : required) {
+            if (!there.contains(name)) {
+                mistakes.missing(option + " of " + name, name + "=" + HttpUrl.EXPECTED_OF_PEER);
+            }
+        }
+    }
+
+    private void checkNames() {
+        Map.of(
+                        RelayFlags.TARGETS, targets.keySet(),
+                        RelayFlags.UPLINKS, uplinks.keySet(),
+                        RelayFlags.MEMBER_IDS, givenIds.keySet())
+                .forEach((option, given) -> {
+                    for (String name : given) {
+                        if (!names.contains(name)) {
+                            mistakes.add(option, name, "names in " + ClusterOptions.INITIAL_CLUSTER);
+                        }
+                    }
+                });
+    }
+
+    /** All URLs of members and of other relays, by the option that gives them. */
+    private Map<String, List<URI>> urls(Optional<URI> listenUplink) {
+        Map<String, List<URI>> urls = new LinkedHashMap<>();
+        urls.put(
+                ClusterOptions.INITIAL_CLUSTER,
+                fronts.values().stream().flatMap(List::stream).toList());
+        urls.put(RelayFlags.TARGETS, List.copyOf(targets.values()));
+        urls.put(RelayFlags.LISTEN_UPLINK, listenUplink.stream().toList());
+        urls.put(RelayFlags.UPLINKS, List.copyOf(uplinks.values()));
+        return urls;
+    }
+
+    /** Checks that no two URLs to listen on are the same, and that no member's target or uplink is the relay itself. */
+    private void checkPlaces(Optional<URI> listenUplink, Optional<URI> listenNode) {
+        Map<URI, String> taken = new LinkedHashMap<>();
+        listenNode.ifPresent(url -> taken.put(url, ApiOptions.LISTEN_NODE));
+        listenUplink.ifPresent(url -> take(taken, url, RelayFlags.LISTEN_UPLINK));
+        fronts.forEach((name, urls) -> {
+            if (!name.equals(flags.local)) {
+                urls.forEach(url -> take(taken, url, ClusterOptions.INITIAL_CLUSTER));
+            }
+        });
+        targets.forEach((name, url) -> notTaken(taken, url, RelayFlags.TARGETS, name));
+        uplinks.forEach((name, url) -> notTaken(taken, url, RelayFlags.UPLINKS, name));
+    }
+
+    private void take(Map<URI, String> taken, URI url, String option) {
+        String other = taken.putIfAbsent(url, option);
+        if (other != null) {
+            mistakes.add(option, url.toString(), "a URL that is not also in " + other + " or twice in this option");
+        }
+    }
+
+    private void notTaken(Map<URI, String> taken, URI url, String option, String name) {
+        taken.entrySet().stream()
+                .filter(listener -> Places.reaches(url, listener.getKey()))
+                .findFirst()
+                .ifPresent(listener -> mistakes.add(
+                        option,
+                        name + "=" + url,
+                        "a URL where the relay does not listen, as it does at " + listener.getKey() + " by "
+                                + listener.getValue()));
+    }
+
+    private Optional<ClusterId> clusterId() {
+        if (flags.clusterId == null) {
+            if (!givenIds.isEmpty()) {
+                mistakes.missing(RelayFlags.CLUSTER_ID, "the cluster's ID, since there is " + RelayFlags.MEMBER_IDS);
+            }
+            return Optional.empty();
+        }
+        return Values.clusterId(RelayFlags.CLUSTER_ID, flags.clusterId, mistakes);
+    }
+
+    private Map<String, MemberId> ids() {
+        Map<String, MemberId> ids = new LinkedHashMap<>();
+        fronts.forEach((name, urls) -> {
+            MemberId given = givenIds.get(name);
+            MemberId id = given == null ? ClusterIdentity.memberId(urls, flags.cluster.token) : given;
+            if (ids.containsValue(id)) {
+                mistakes.add(RelayFlags.MEMBER_IDS, name + "=" + id, "an ID that no other member has");
+            }
+            ids.put(name, id);
+        });
+        return ids;
+    }
+
+    private Optional<FaultScript> script(Map<String, MemberId> ids) {
+        String expected = "a file with a script for faults";
+        return Values.path(RelayFlags.FAULTS_SCRIPT, flags.faultsScript, expected, mistakes)
+                .flatMap(file -> {
+                    try {
+                        return Optional.of(FaultScript.read(file, name -> Optional.ofNullable(ids.get(name))));
+                    } catch (IOException | IllegalArgumentException e) {
+                        mistakes.add(
+                                RelayFlags.FAULTS_SCRIPT, file.toString(), expected, String.valueOf(e.getMessage()));
+                        return Optional.empty();
+                    }
+                });
+    }
+
+    private List<RelayMember> members(Map<String, MemberId> ids, Topology topology) {
+        List<RelayMember> members = new ArrayList<>();
+        ids.forEach((name, id) -> {
+            URI nextHop = Objects.requireNonNull((topology.isDirect(id) ? targets : uplinks).get(name));
+            members.add(new RelayMember(id, name, fronts.getOrDefault(name, List.of()), nextHop));
+        });
+        return members;
+    }
+}

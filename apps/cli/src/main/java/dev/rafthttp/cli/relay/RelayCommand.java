@@ -1,0 +1,59 @@
+package dev.rafthttp.cli.relay;
+
+import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.relay.ScriptedRelay;
+import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.Relay;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.cli.options.ServiceCommand;
+import java.io.PrintStream;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** The command {@code rafthttp relay}. */
+@Command(
+        name = "relay",
+        description =
+                "Stands between the members of an etcd cluster: on every front it is that member towards the others. It"
+                        + " decodes and counts every message, and passes everything on.",
+        exitCodeList = {
+            Commands.EXIT_0,
+            Commands.EXIT_1,
+            Commands.EXIT_2,
+            Commands.EXIT_3 + "; with --faults-script and --check-safety also: the members broke a promise of Raft"
+        })
+public final class RelayCommand extends ServiceCommand {
+    @Mixin
+    private RelayFlags flags;
+
+    private final PrintStream out;
+    private final PrintStream err;
+    private final CountDownLatch stop;
+
+    /**
+     * @param mistakes the mistakes found so far
+     * @param out gets the report of a script
+     * @param stop ends the command when it is counted down
+     */
+    public RelayCommand(Mistakes mistakes, PrintStream out, PrintStream err, CountDownLatch stop) {
+        super(mistakes, stop);
+        this.out = out;
+        this.err = err;
+        this.stop = stop;
+    }
+
+    @Override
+    protected Supplier<Service> check(Mistakes found, LogNames names) {
+        RelayOptions options = new RelayChecks(flags, found, names).conclude();
+        return () -> {
+            Relay relay = new Relay(names, options);
+            return options.script()
+                    .<Service>map(script -> new ScriptedRelay(relay, script, out, err, stop::countDown))
+                    .orElse(relay);
+        };
+    }
+}

@@ -1,0 +1,191 @@
+package dev.rafthttp.cli.sidecar;
+
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.cli.options.LimitOptions;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TrustedCa;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks the sidecar's options, each alone and all together, and reports every mistake. Used once. */
+public final class SidecarChecks {
+    private final SidecarFlags flags;
+    private final Mistakes mistakes;
+
+    public SidecarChecks(SidecarFlags flags, Mistakes mistakes) {
+        this.flags = flags;
+        this.mistakes = mistakes;
+    }
+
+    /**
+     * Makes the options of the sidecar.
+     *
+     * @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake
+     */
+    public SidecarOptions conclude() {
+        Optional<Identity> identity = Identity.of(flags, mistakes);
+        List<URI> own = identity.map(who -> who.members().getOrDefault(who.member(), List.of()))
+                .orElse(List.of());
+        List<URI> listenPeers = listenPeers(identity.isPresent(), own);
+        Optional<Dialect> dialect = Values.parse(
+                SidecarFlags.PEER_DIALECT, flags.peerDialect, NodePeer::dialect, NodePeer.DIALECTS, mistakes);
+        Optional<ServerVersion> version = Values.parse(
+                SidecarFlags.SERVER_VERSION,
+                flags.serverVersion,
+                ServerVersion::parse,
+                "major.minor.patch, as in 3.6.0",
+                mistakes);
+        Optional<URI> listenNode = flags.api.address(mistakes);
+        Optional<TokenFile> token = flags.api.token(mistakes);
+        Optional<PeerTls> nodeTls = flags.api.tls(listenNode, mistakes);
+        Optional<URI> callback = Values.parse(
+                SidecarFlags.CALLBACK_URL,
+                flags.callbackUrl,
+                SidecarChecks::callback,
+                "http(s)://HOST:PORT/PATH",
+                mistakes);
+        Optional<TrustedCa> callbackCa = callbackCa(callback);
+        checkPlaces(listenPeers, listenNode, callback);
+        Optional<PeerTls> tls = flags.tls.check(
+                Map.of(optionOfListenPeers(), listenPeers),
+                id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
+                mistakes);
+        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.snapshotDir, "a folder", mistakes);
+        Optional<Path> state = flags.state.check(mistakes);
+        Duration grace = flags.shutdown.check(mistakes);
+        Limits limits = flags.limits
+                .check(mistakes)
+                .withSnapshotBytes(LimitOptions.size(
+                        SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.maxSnapshotDirBytes, Long.MAX_VALUE, mistakes));
+        Experiment experiment = flags.experiment.check(mistakes);
+        mistakes.throwIfAny();
+        Identity who = identity.orElseThrow();
+        return new SidecarOptions(
+                who.member(),
+                who.cluster(),
+                who.names(),
+                own.isEmpty() ? listenPeers : own,
+                listenPeers,
+                peers(who, dialect.orElseThrow()),
+                tls,
+                dialect.orElseThrow(),
+                version.orElseThrow(),
+                listenNode.orElseThrow(),
+                token,
+                nodeTls,
+                callback,
+                callbackCa,
+                snapshots.orElseGet(() -> Folders.usual(who.member(), "snapshots")),
+                state.orElseGet(() -> Folders.usual(who.member(), "state")),
+                grace,
+                limits,
+                experiment);
+    }
+
+    private static List<NodePeer> peers(Identity who, Dialect dialect) {
+        List<NodePeer> peers = new ArrayList<>();
+        for (Map.Entry<MemberId, List<URI>> each : who.members().entrySet()) {
+            if (!each.getKey().equals(who.member())) {
+                peers.add(new NodePeer(each.getKey(), each.getValue(), dialect));
+            }
+        }
+        return peers;
+    }
+
+    private List<URI> listenPeers(boolean isKnown, List<URI> own) {
+        if (flags.listenPeerUrls == null) {
+            if (own.isEmpty() && isKnown) {
+                mistakes.missing(
+                        SidecarFlags.LISTEN_PEER_URLS,
+                        HttpUrl.EXPECTED_OF_PEER + ", or this member's own URLs in " + SidecarFlags.PEER);
+            }
+            return own;
+        }
+        List<URI> urls = new ArrayList<>();
+        for (String text : flags.listenPeerUrls.split(",", -1)) {
+            Values.peerUrl(SidecarFlags.LISTEN_PEER_URLS, text.strip(), mistakes)
+                    .ifPresent(urls::add);
+        }
+        return urls;
+    }
+
+    private String optionOfListenPeers() {
+        if (flags.listenPeerUrls != null) {
+            return SidecarFlags.LISTEN_PEER_URLS;
+        }
+        return flags.member.initialCluster == null ? SidecarFlags.PEER : MemberOptions.INITIAL_CLUSTER;
+    }
+
+    private Optional<TrustedCa> callbackCa(Optional<URI> callback) {
+        String file = flags.nodeTrustedCaFile;
+        if (file != null
+                && callback.filter(url -> "https".equals(url.getScheme())).isEmpty()) {
+            mistakes.add(
+                    SidecarFlags.NODE_TRUSTED_CA_FILE,
+                    file,
+                    "nothing, or else " + SidecarFlags.CALLBACK_URL + " https://…");
+            return Optional.empty();
+        }
+        return Values.trustedCa(SidecarFlags.NODE_TRUSTED_CA_FILE, file, mistakes);
+    }
+
+    private static URI callback(String text) {
+        URI url = URI.create(text);
+        if (!"http".equals(url.getScheme()) && !"https".equals(url.getScheme()) || url.getUserInfo() != null) {
+            throw new IllegalArgumentException(text);
+        }
+        UrlHost.of(url);
+        return url;
+    }
+
+    /** Checks that no two URLs to listen on are the same, and that messages are not posted to the sidecar itself. */
+    private void checkPlaces(List<URI> listenPeers, Optional<URI> listenNode, Optional<URI> callback) {
+        Map<String, String> taken = new LinkedHashMap<>();
+        listenNode.ifPresent(url -> taken.put(place(url), ApiOptions.LISTEN_NODE));
+        for (URI url : listenPeers) {
+            String other = taken.putIfAbsent(place(url), SidecarFlags.LISTEN_PEER_URLS);
+            if (other != null) {
+                mistakes.add(
+                        SidecarFlags.LISTEN_PEER_URLS,
+                        url.toString(),
+                        "a URL that is not also in " + other + " or twice in this option");
+            }
+        }
+        Map<URI, String> listeners = new LinkedHashMap<>();
+        listenNode.ifPresent(url -> listeners.put(url, ApiOptions.LISTEN_NODE));
+        listenPeers.forEach(url -> listeners.put(url, SidecarFlags.LISTEN_PEER_URLS));
+        callback.ifPresent(url -> listeners.entrySet().stream()
+                .filter(listener -> Places.reaches(url, listener.getKey()))
+                .findFirst()
+                .ifPresent(listener -> mistakes.add(
+                        SidecarFlags.CALLBACK_URL,
+                        url.toString(),
+                        "a URL where the sidecar does not listen, as it does by " + listener.getValue())));
+    }
+
+    /** The host and port without the scheme, or the path of a Unix socket. */
+    private static String place(URI url) {
+        return url.getAuthority() == null ? url.toString() : url.getAuthority();
+    }
+}

@@ -1,0 +1,110 @@
+package dev.rafthttp.cli.sidecar;
+
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.cli.options.LimitOptions;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.cli.options.PeerTlsOptions;
+import dev.rafthttp.cli.options.ShutdownOptions;
+import dev.rafthttp.cli.options.StateOptions;
+import dev.rafthttp.cli.options.ExperimentOptions;
+import dev.rafthttp.cli.options.ApiOptions;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options of the sidecar, still as text. {@link SidecarChecks} checks all of them together. */
+public final class SidecarFlags {
+    static final String MEMBER_ID = "--member-id";
+    static final String CLUSTER_ID = "--cluster-id";
+    static final String PEER = "--peer";
+    static final String PEER_DIALECT = "--peer-dialect";
+    static final String SERVER_VERSION = "--server-version";
+    static final String LISTEN_PEER_URLS = "--listen-peer-urls";
+    static final String CALLBACK_URL = "--callback-url";
+    static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
+    static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
+
+    @Mixin
+    final MemberOptions member = new MemberOptions();
+
+    @Mixin
+    final PeerTlsOptions tls = new PeerTlsOptions();
+
+    @Mixin
+    final ApiOptions api = new ApiOptions();
+
+    @Mixin
+    final StateOptions state = new StateOptions();
+
+    @Mixin
+    final ShutdownOptions shutdown = new ShutdownOptions();
+
+    @Mixin
+    final LimitOptions limits = new LimitOptions();
+
+    @Mixin
+    final ExperimentOptions experiment = new ExperimentOptions();
+
+    @Option(
+            names = MEMBER_ID,
+            paramLabel = "HEX",
+            description = "this member, instead of --name and --initial-cluster; with --cluster-id and --peer")
+    @Nullable String memberId;
+
+    @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster, with --member-id")
+    @Nullable String clusterId;
+
+    @Option(
+            names = PEER,
+            paramLabel = "HEX=URL,…",
+            description = "with --member-id, a member and where it listens; once for each")
+    @Nullable List<String> peers;
+
+    @Option(
+            names = PEER_DIALECT,
+            paramLabel = "DIALECT",
+            defaultValue = "push",
+            description = "push if the peers are other sidecars, etcd if they are etcd members (default push)")
+    String peerDialect = "";
+
+    @Option(
+            names = SERVER_VERSION,
+            paramLabel = "VERSION",
+            defaultValue = "3.6.0",
+            description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
+    String serverVersion = "";
+
+    @Option(
+            names = LISTEN_PEER_URLS,
+            paramLabel = "URL,…",
+            description = "where peers reach this member (default: this member's own URLs)")
+    @Nullable String listenPeerUrls;
+
+    @Option(
+            names = CALLBACK_URL,
+            paramLabel = "URL",
+            description = "where to post received messages (default: nowhere, the node reads GET /v1/messages)")
+    @Nullable String callbackUrl;
+
+    @Option(
+            names = NODE_TRUSTED_CA_FILE,
+            paramLabel = "FILE",
+            description = "the CA that must have issued the node's certificate, if " + CALLBACK_URL
+                    + " is https, PEM (default: the CAs that Java trusts)")
+    @Nullable String nodeTrustedCaFile;
+
+    @Option(
+            names = Folders.SNAPSHOT_DIR,
+            paramLabel = "DIR",
+            description =
+                    "where received databases are kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
+    @Nullable String snapshotDir;
+
+    @Option(
+            names = MAX_SNAPSHOT_DIR_BYTES,
+            paramLabel = "SIZE",
+            description = "what received databases may take there together (default: all of the disk but a twentieth,"
+                    + " or but 1GiB of a large one)")
+    @Nullable String maxSnapshotDirBytes;
+}

@@ -1,0 +1,5 @@
+/** {@code rafthttp sidecar}: its options and their validation. */
+@NullMarked
+package dev.rafthttp.cli.sidecar;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,103 @@
+package dev.rafthttp.cli.tap;
+
+import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.tls.TrustedCa;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.CountDownLatch;
+import org.eclipse.jetty.http.HttpHeader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Requests {@link Tap#PATH} from a sidecar or relay. Used by one thread. Any thread may close it, which ends the
+ * response.
+ */
+public final class TapClient implements AutoCloseable {
+    private final URI node;
+    private final SidecarHttp http;
+    private final Map<String, String> headers;
+    private final StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+
+    /** What is done with the lines of a response. */
+    public interface ResponseReader {
+        void read(InputStream lines) throws IOException;
+    }
+
+    /**
+     * @param node {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+     * @param trusted the CA that must have issued its certificate; empty for the CAs that the JVM trusts
+     * @param json whether to request JSON instead of text
+     */
+    TapClient(URI node, Optional<TokenFile> token, Optional<TrustedCa> trusted, boolean json) {
+        this.node = node;
+        http = new SidecarHttp(node, token, trusted);
+        http.start();
+        headers = Map.of(HttpHeader.ACCEPT.asString(), json ? "application/json" : "text/plain");
+    }
+
+    /** Requests only messages with this value. Does nothing if the value is null. */
+    void filter(String name, @Nullable String value) {
+        if (value != null) {
+            query.add(name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8));
+        }
+    }
+
+    /**
+     * Reads the response, which has a line per message, until the command is told to stop.
+     *
+     * @param stop reaches 0 when the command is told to stop
+     * @param reader is called when the response begins
+     * @throws CannotRunException if the request or the reader fails, or the other side ends the response
+     */
+    public void read(CountDownLatch stop, ResponseReader reader) throws InterruptedException {
+        closeAt(stop);
+        try (InputStream lines = http.get(Tap.PATH + query, headers)) {
+            reader.read(lines);
+            throw new IOException("the sidecar or relay has ended");
+        } catch (IOException e) {
+            if (stop.getCount() > 0) {
+                throw new CannotRunException(node + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
+    /** Copies lines while they arrive, until the other side ends them. */
+    public static void copy(InputStream lines, OutputStream out) throws IOException {
+        byte[] buffer = new byte[64 << 10];
+        for (int read = lines.read(buffer); read >= 0; read = lines.read(buffer)) {
+            out.write(buffer, 0, read);
+            out.flush();
+        }
+    }
+
+    /** Closes the client when the command is told to stop. */
+    private void closeAt(CountDownLatch stop) {
+        Thread watch = new Thread(
+                () -> {
+                    try {
+                        stop.await();
+                        close();
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                },
+                "tap-stop");
+        watch.setDaemon(true);
+        watch.start();
+    }
+
+    @Override
+    public void close() {
+        http.close();
+    }
+}

@@ -1,0 +1,5 @@
+/** {@code rafthttp tap}: prints the messages that pass a running sidecar or relay. */
+@NullMarked
+package dev.rafthttp.cli.tap;
+
+import org.jspecify.annotations.NullMarked;

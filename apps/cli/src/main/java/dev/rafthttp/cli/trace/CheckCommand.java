@@ -1,0 +1,87 @@
+package dev.rafthttp.cli.trace;
+
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.safety.SafetyJudge;
+import dev.rafthttp.safety.SafetyReport;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code rafthttp check}: checks Raft's safety properties in traces. */
+@Command(
+        name = "check",
+        description =
+                "Checks Raft's safety properties in the messages of traces, and prints each violation with the two"
+                        + " messages that prove it.",
+        exitCodeList = {
+            "0:there is no violation",
+            "1:a file cannot be read, or is no trace",
+            Commands.EXIT_2,
+            "3:the members broke a promise of Raft"
+        })
+public final class CheckCommand implements Callable<Integer> {
+    private static final int VIOLATED = 3;
+
+    private final Mistakes mistakes;
+    private final PrintStream out;
+    private final PrintStream err;
+
+    @Mixin
+    private LogOptions log;
+
+    @Parameters(paramLabel = "FILE", arity = "0..*", description = TraceFiles.DESCRIPTION)
+    private List<String> files = List.of();
+
+    /** @param mistakes the mistakes found so far */
+    public CheckCommand(Mistakes mistakes, PrintStream out, PrintStream err) {
+        this.mistakes = mistakes;
+        this.out = out;
+        this.err = err;
+    }
+
+    @Override
+    public Integer call() {
+        log.check(mistakes);
+        TraceFiles traces = TraceFiles.of(files, mistakes);
+        mistakes.throwIfAny();
+        // Messages may be missing, so nothing is concluded from what is not there.
+        SafetyJudge judge = new SafetyJudge(SafetyJudge.USUAL_ENTRIES, false, out::println);
+        try {
+            traces.read(new Judged(judge));
+        } catch (IOException e) {
+            err.println("rafthttp check: " + e.getMessage());
+            return 1;
+        }
+        SafetyReport found = judge.report();
+        out.println(found.count() + " violations of Raft's safety in " + found.messages() + " messages");
+        return found.count() == 0 ? 0 : VIOLATED;
+    }
+
+    private final class Judged implements TraceReader.Sink {
+        private final SafetyJudge judge;
+
+        Judged(SafetyJudge judge) {
+            this.judge = judge;
+        }
+
+        @Override
+        public boolean message(long line, Instant time, Message message) {
+            judge.saw(message, time.toEpochMilli());
+            return true;
+        }
+
+        /** The judge finds what the other messages show. */
+        @Override
+        public void gap(String what) {
+            err.println("rafthttp check: " + what);
+        }
+    }
+}

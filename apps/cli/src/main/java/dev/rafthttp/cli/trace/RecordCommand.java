@@ -1,0 +1,84 @@
+package dev.rafthttp.cli.trace;
+
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.LimitOptions;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.tap.TapClient;
+import dev.rafthttp.cli.tap.TapSource;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code rafthttp record}: keeps the messages that pass a sidecar or relay. */
+@Command(
+        name = "record",
+        description =
+                "Keeps the messages that pass through a running sidecar or relay in a compressed file, for decode,"
+                        + " check and replay. When the file has half of its size, it becomes FILE.1, and a new one begins.",
+        exitCodeList = {
+            Commands.EXIT_0,
+            "1:the sidecar or relay cannot be reached, refuses the request, or has ended; or the file cannot be written",
+            Commands.EXIT_2
+        })
+public final class RecordCommand implements Callable<Integer> {
+    private static final String MAX_BYTES = "--max-bytes";
+    private static final long USUAL_BYTES = 1L << 30;
+
+    private final Mistakes mistakes;
+    private final CountDownLatch stop;
+
+    @Mixin
+    private LogOptions log;
+
+    @Mixin
+    private TapSource source;
+
+    @Option(
+            names = MAX_BYTES,
+            paramLabel = "SIZE",
+            description = "how large FILE and FILE.1 may be together (default 1GiB)")
+    private @Nullable String maxBytes;
+
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "0..1",
+            description = "the file to write; FILE and FILE.1 of an earlier trace are replaced")
+    private @Nullable String file;
+
+    /**
+     * @param mistakes the mistakes found so far
+     * @param stop ends the command when it reaches 0
+     */
+    public RecordCommand(Mistakes mistakes, CountDownLatch stop) {
+        this.mistakes = mistakes;
+        this.stop = stop;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        log.check(mistakes).apply(new LogNames());
+        if (file == null) {
+            mistakes.missing("FILE", "a file to write");
+        }
+        Optional<Path> path = Values.path("FILE", file, "a file to write", mistakes);
+        long most = maxBytes == null ? USUAL_BYTES : LimitOptions.size(MAX_BYTES, maxBytes, USUAL_BYTES, mistakes);
+        try (TapClient client = source.connect(true, mistakes)) {
+            client.read(stop, messages -> {
+                // The file begins when the first message can come, so that others can wait for it.
+                try (TraceWriter trace = new TraceWriter(path.orElseThrow(), most)) {
+                    TapClient.copy(messages, trace);
+                }
+            });
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package dev.rafthttp.cli.trace;
+
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Values;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** The files of a trace that a command reads one after the other, the oldest first. */
+record TraceFiles(List<Path> paths) {
+    /** For the help of the commands. */
+    static final String DESCRIPTION = "files that record has written, the oldest first: FILE.1 FILE";
+
+    private static final String EXPECTED = "a file that record has written";
+
+    static TraceFiles of(List<String> names, Mistakes mistakes) {
+        if (names.isEmpty()) {
+            mistakes.missing("FILE", EXPECTED);
+        }
+        return new TraceFiles(names.stream()
+                .map(name -> Values.path("FILE", name, EXPECTED, mistakes))
+                .flatMap(Optional::stream)
+                .toList());
+    }
+
+    /**
+     * Reads all of them.
+     *
+     * @throws IOException if one cannot be read. It names the file
+     */
+    void read(TraceReader.Sink sink) throws IOException {
+        for (Path path : paths) {
+            try (InputStream trace = Files.newInputStream(path)) {
+                TraceReader.read(trace, sink);
+            } catch (NoSuchFileException e) {
+                throw new IOException(path + ": there is no such file", e);
+            } catch (IOException e) {
+                throw new IOException(path + ": " + e.getMessage(), e);
+            }
+        }
+    }
+}

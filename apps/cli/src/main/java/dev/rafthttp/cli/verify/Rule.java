@@ -1,0 +1,61 @@
+package dev.rafthttp.cli.verify;
+
+import java.util.Locale;
+import java.util.Optional;
+
+/** What a node behind a sidecar must do. The rules are tried in this order: after the last one the node has ended. */
+enum Rule {
+    IDENTITY("The node asks whose the sidecar is before it sends a message.", RequestChecks::identity),
+    ORDER("Messages are given to Raft in their order.", RaftChecks::order),
+    RECONNECT("A request whose connection has broken is made again.", RequestChecks::reconnect),
+    UNREACHABLE("Raft is told which peers' messages were in a connection that broke.", RaftChecks::unreachable),
+    SNAPSHOT("Raft is told that a snapshot has ended, also when the sidecar was started again.", RaftChecks::snapshot),
+    PEERS("Peers that the node has set are set again for each new run of the sidecar.", RequestChecks::peers),
+    PROPOSALS("A proposal that waits for a leader does not delay other messages.", RaftChecks::proposals),
+    REMOVAL("A node whose member was removed from the cluster stops.", RequestChecks::removal);
+
+    static final String PAGE = "docs/verify-node.md";
+
+    private final String text;
+
+    @SuppressWarnings("ImmutableEnumChecker") // A method that has no state.
+    private final Check check;
+
+    @FunctionalInterface
+    private interface Check {
+        Verdict run(Stage stage) throws InterruptedException;
+    }
+
+    Rule(String text, Check check) {
+        this.text = text;
+        this.check = check;
+    }
+
+    static Optional<Rule> named(String name) {
+        for (Rule rule : values()) {
+            if (rule.toString().equals(name)) {
+                return Optional.of(rule);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** What is right. */
+    String text() {
+        return text;
+    }
+
+    /** Where it is explained. */
+    String page() {
+        return PAGE + "#" + this;
+    }
+
+    Verdict tryOn(Stage stage) throws InterruptedException {
+        return check.run(stage);
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

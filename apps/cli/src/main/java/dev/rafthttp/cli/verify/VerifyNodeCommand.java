@@ -1,0 +1,193 @@
+package dev.rafthttp.cli.verify;
+
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.sidecar.SidecarChecks;
+import dev.rafthttp.cli.sidecar.SidecarFlags;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.cli.verify.Verdict.Kind;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code rafthttp verify-node}: is the sidecar of a node, and says which rules the node breaks. */
+@Command(
+        name = "verify-node",
+        description =
+                "Tries whether a Raft node keeps the rules for a node behind a sidecar. Give it the options of the"
+                        + " node's sidecar, which it replaces, and start the node. It also plays the node's peers, at their URLs.",
+        exitCodeList = {
+            "0:the node breaks no rule that could be seen",
+            "1:the node breaks a rule, or nothing could be seen; or the command cannot run, or was told to stop",
+            Commands.EXIT_2
+        })
+public final class VerifyNodeCommand implements Callable<Integer> {
+    private static final String PATIENCE = "--patience";
+    static final String ENTRIES = "--entries";
+    private static final Duration USUAL_PATIENCE = Duration.ofSeconds(10);
+    private static final int USUAL_ENTRIES = 10_000;
+    private static final int MOST_ENTRIES = 1_000_000;
+
+    /** A person may have to find the command that starts the node. */
+    private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(5);
+
+    private static final int LEAST_PEERS = 2;
+
+    private final Mistakes mistakes;
+    private final PrintStream out;
+    private final CountDownLatch stop;
+
+    @Mixin
+    private LogOptions log;
+
+    @Mixin
+    private SidecarFlags sidecar;
+
+    @Option(names = "--list", description = "print the rules, and nothing else")
+    private boolean isList;
+
+    @Option(
+            names = PATIENCE,
+            paramLabel = "TIME",
+            description =
+                    "how long the node may take for whatever it must do; longer than its election timeout (default"
+                            + " 10s)")
+    private @Nullable String patience;
+
+    @Option(
+            names = ENTRIES,
+            paramLabel = "NUMBER",
+            description = "after how many entries the node has made a snapshot, and its log no longer has the first one"
+                    + " (default 10000)")
+    private @Nullable String entries;
+
+    @Parameters(paramLabel = "RULE", arity = "0..*", description = "the rules to try (default: all)")
+    private List<String> rules = List.of();
+
+    /**
+     * @param mistakes the mistakes found so far
+     * @param stop ends the command when it reaches 0
+     */
+    public VerifyNodeCommand(Mistakes mistakes, PrintStream out, CountDownLatch stop) {
+        this.mistakes = mistakes;
+        this.out = out;
+        this.stop = stop;
+    }
+
+    @Override
+    public Integer call() {
+        if (isList) {
+            mistakes.throwIfAny();
+            for (Rule rule : Rule.values()) {
+                out.printf("%-12s %s%n", rule, rule.text());
+            }
+            return 0;
+        }
+        Logs logs = log.check(mistakes);
+        Set<Rule> chosen = chosen();
+        Duration longest = Values.duration(PATIENCE, patience, mistakes).orElse(USUAL_PATIENCE);
+        int many = Values.number(ENTRIES, entries, 1, MOST_ENTRIES, USUAL_ENTRIES, mistakes);
+        SidecarOptions options = new SidecarChecks(sidecar, mistakes).conclude();
+        if (options.peers().size() < LEAST_PEERS) {
+            mistakes.missing(
+                    "a member in --initial-cluster or --peer",
+                    "three members or more, of which this command plays all but the node's");
+        }
+        options.tls()
+                .ifPresent(
+                        tls -> mistakes.add("--peer-cert-file", tls.certFile().toString(), "no TLS with played peers"));
+        mistakes.throwIfAny();
+        LogNames names = new LogNames();
+        options.names().names().forEach(names::put);
+        quiet(logs).apply(names);
+        Thread stopper = interruptAtStop(Thread.currentThread());
+        try (Stage stage = new Stage(options, longest, many)) {
+            stage.start();
+            return verify(stage, options, chosen);
+        } catch (InterruptedException e) {
+            throw new CannotRunException("told to stop", e);
+        } finally {
+            stopper.interrupt();
+        }
+    }
+
+    private Thread interruptAtStop(Thread command) {
+        Thread stopper = new Thread(
+                () -> {
+                    try {
+                        stop.await();
+                        command.interrupt();
+                    } catch (InterruptedException e) {
+                        // The command has ended before.
+                        Thread.currentThread().interrupt();
+                    }
+                },
+                "stopper");
+        stopper.setDaemon(true);
+        stopper.start();
+        return stopper;
+    }
+
+    private Set<Rule> chosen() {
+        Set<Rule> chosen = rules.isEmpty() ? EnumSet.allOf(Rule.class) : EnumSet.noneOf(Rule.class);
+        for (String name : rules) {
+            Rule.named(name)
+                    .ifPresentOrElse(
+                            chosen::add,
+                            () -> mistakes.add(
+                                    "RULE",
+                                    name,
+                                    "one of "
+                                            + Stream.of(Rule.values())
+                                                    .map(Rule::toString)
+                                                    .collect(Collectors.joining(", "))));
+        }
+        return chosen;
+    }
+
+    /** All failures of this sidecar are on purpose, so that its log is only for those who ask for the details. */
+    private static Logs quiet(Logs logs) {
+        return Set.of("debug", "trace").contains(logs.level()) ? logs : new Logs(logs.json(), "off");
+    }
+
+    private int verify(Stage stage, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
+        out.println("Waiting for the node of member " + options.names().shown(options.member()) + " at "
+                + options.listenNode());
+        if (!stage.raft().fallSilent(UNTIL_THE_NODE_COMES)) {
+            throw new CannotRunException(
+                    "no node has asked its peers for votes within " + UNTIL_THE_NODE_COMES.toMinutes() + " minutes: is "
+                            + options.listenNode() + " the sidecar that it uses?");
+        }
+        Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+        for (Rule rule : chosen) {
+            Verdict verdict = rule.tryOn(stage);
+            counts.merge(verdict.kind(), 1, Integer::sum);
+            out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.seen());
+            if (verdict.kind() == Kind.WRONG) {
+                out.printf("%-21s  Rule: %s%n%-21s  See %s%n", "", rule.text(), "", rule.page());
+            }
+        }
+        int right = counts.getOrDefault(Kind.RIGHT, 0);
+        int wrong = counts.getOrDefault(Kind.WRONG, 0);
+        out.println(right + " right, " + wrong + " wrong, " + counts.getOrDefault(Kind.NOT_SEEN, 0) + " not seen");
+        return wrong == 0 && right > 0 ? 0 : 1;
+    }
+}

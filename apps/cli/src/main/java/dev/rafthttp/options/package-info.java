@@ -1,8 +1,0 @@
-/**
- * What all commands share: common options, where their values come from, how they are checked, how mistakes are
- * reported, and the log.
- */
-@NullMarked
-package dev.rafthttp.options;
-
-import org.jspecify.annotations.NullMarked;

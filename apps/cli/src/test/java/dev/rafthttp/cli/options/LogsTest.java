@@ -1,0 +1,142 @@
+package dev.rafthttp.cli.options;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.spi.FilterReply;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.ForkedMain;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Log lines as text and as JSON, also with text from strangers. */
+class LogsTest {
+    private static final String STRANGE = "said \"a\r\nb\u001b[31mc\u009b31m\u2028d\u202ee\u200ff\"";
+
+    private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
+
+    private static LoggingEvent event(String quoted) {
+        return new LoggingEvent(
+                LogsTest.class.getName(),
+                CONTEXT.getLogger("a"),
+                Level.WARN,
+                "{} {}",
+                new IllegalStateException(quoted),
+                new Object[] {"peer", quoted});
+    }
+
+    private static String line(LoggingEvent event, boolean json) {
+        return new String(new Logs(json, "info").encoder(CONTEXT).encode(event), StandardCharsets.UTF_8);
+    }
+
+    private static String line(boolean json) {
+        return line(event(STRANGE), json);
+    }
+
+    @Test
+    void shouldLeaveTheLogAloneWhenAProgramHasItsOwnFile() {
+        LoggerContext context = new LoggerContext();
+        Logs.Initial initial = new Logs.Initial();
+        initial.setContext(context);
+
+        initial.configure(context);
+
+        assertThat(context.getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders())
+                .toIterable()
+                .as("the appenders of logback-test.xml")
+                .isNotEmpty()
+                .allMatch(appender -> appender.getClass().equals(ConsoleAppender.class));
+    }
+
+    @Test
+    void shouldLogOnlyWarningsToStandardErrorWhenNoOptionHasBeenRead(@TempDir Path folder) throws Exception {
+        Path program = Files.writeString(folder.resolve("Program.java"), """
+                class Program {
+                    public static void main(String[] arguments) {
+                        org.slf4j.LoggerFactory.getLogger("early").info("fine");
+                        org.slf4j.LoggerFactory.getLogger("early").warn("wrong");
+                    }
+                }
+                """);
+        String withoutTests = ForkedMain.classPathWithoutTests();
+        String java = ProcessHandle.current().info().command().orElseThrow();
+
+        Process process =
+                new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-cp", withoutTests, program.toString()).start();
+
+        assertThat(process.errorReader().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
+        assertThat(process.inputReader().lines()).isEmpty();
+        assertThat(process.waitFor()).isZero();
+    }
+
+    @Test
+    void shouldSayTheSameInTextAndInJson() {
+        LoggingEvent event = event("b is away");
+
+        JsonObject object = JsonParser.parseString(line(event, true)).getAsJsonObject();
+        String time = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSXXX")
+                .withZone(ZoneId.systemDefault())
+                .format(Instant.ofEpochMilli(object.get("timestamp").getAsLong()));
+        assertThat(line(event, false).lines())
+                .startsWith(
+                        "%s %s  [%s] %s %s"
+                                .formatted(
+                                        time,
+                                        object.get("level").getAsString(),
+                                        object.get("threadName").getAsString(),
+                                        object.get("loggerName").getAsString(),
+                                        object.get("formattedMessage").getAsString()),
+                        object.getAsJsonObject("throwable").get("className").getAsString() + ": "
+                                + object.getAsJsonObject("throwable")
+                                        .get("message")
+                                        .getAsString());
+    }
+
+    @Test
+    void shouldWriteOneLineWithoutATerminalsCommandsWhenALineQuotesAStranger() {
+        String text = line(false);
+
+        assertThat(text.lines().findFirst().orElseThrow()).endsWith("peer said \"a b [31mc 31m d e f\"");
+        assertThat(text).contains("IllegalStateException: said").contains("at dev.rafthttp");
+        assertThat(text.replaceAll("[\n\t]", "")).doesNotContainPattern("[\\p{Cc}\u2028\u200f\u202e]");
+    }
+
+    @Test
+    void shouldEscapeATerminalsCommandsWhenLinesAreObjects() {
+        String text = line(true);
+
+        assertThat(text.strip()).doesNotContainPattern("\\p{Cc}");
+        assertThat(JsonParser.parseString(text)
+                        .getAsJsonObject()
+                        .get("formattedMessage")
+                        .getAsString())
+                .isEqualTo("peer " + STRANGE);
+    }
+
+    @Test
+    void shouldLimitTheWarningsOfEachOfJettysLoggersAndOfNoOther() {
+        Logs.JettyWarnings filter = new Logs.JettyWarnings(() -> 0);
+        String parser = "org.eclipse.jetty.http.HttpParser";
+        String hosts = "org.eclipse.jetty.util.HostPort";
+
+        assertThat(Stream.of(parser, parser, hosts, "ours", "ours").filter(logger -> {
+                    LoggingEvent warning = event("a second Host");
+                    warning.setLoggerName(logger);
+                    return filter.decide(warning) != FilterReply.DENY;
+                }))
+                .containsExactly(parser, hosts, "ours", "ours");
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.options;
-
-import org.jspecify.annotations.NullMarked;

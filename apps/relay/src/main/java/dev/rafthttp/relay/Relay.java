@@ -1,0 +1,219 @@
+package dev.rafthttp.relay;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.safety.SafetyReport;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.events.EventsApi;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultScript;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.faults.ScriptRun;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.ReaderLimit;
+import dev.rafthttp.admin.metrics.History;
+import dev.rafthttp.admin.metrics.HistoryApi;
+import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.relay.proxy.StandIn;
+import dev.rafthttp.relay.proxy.StandIns;
+import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.admin.tap.Tap;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A running relay: its stand-ins, its members and its API. Started once, by one thread, which also closes it. */
+public final class Relay implements Service {
+    private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
+
+    /**
+     * Enough for the selectors and acceptors of a dozen fronts, and for handling requests. No thread waits for a
+     * member.
+     */
+    private static final int MAX_THREADS = 400;
+
+    /** The metrics whose history the page shows. */
+    private static final Set<String> SHOWN = Set.of(
+            "rafthttp_relay_sent_messages",
+            "rafthttp_relay_dropped_messages",
+            "rafthttp_queued_messages",
+            "rafthttp_round_trip_seconds");
+
+    private final RelayOptions options;
+    private final Folders folders;
+    private final QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS);
+    private final PrometheusMetrics metrics = new PrometheusMetrics();
+    private final EventLog log = new EventLog();
+    private final SafetyWatch safety;
+    private final Traffic traffic;
+    private final EventsApi events = new EventsApi(log);
+    private final Optional<FaultInjector> faults;
+    private final StandIns standIns;
+    private final Membership membership;
+    private final History history;
+    private final ApiServer api;
+
+    /**
+     * @param names gets the names of the members
+     * @throws StateFileException if there is a file of members that cannot be read
+     * @throws dev.rafthttp.admin.config.CannotRunException if another process uses its folder, or it cannot be created or
+     *     written
+     */
+    public Relay(LogNames names, RelayOptions options) {
+        this(names, options, any -> {});
+    }
+
+    /** @param watch sees every message, in the way of the others: it must not block */
+    public Relay(LogNames names, RelayOptions options, Consumer<Message> watch) {
+        this.options = options;
+        folders = new Folders("the relay of cluster " + options.topology().cluster());
+        safety =
+                new SafetyWatch(options.experiment(), options.topology().local().isEmpty(), log);
+        traffic = new Traffic(metrics::of, new Tap(watch.andThen(safety::saw)));
+        threads.setName("relay");
+        threads.setDaemon(true);
+        faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
+        standIns = new StandIns(
+                options.topology(), traffic, log, threads, options.shutdownGrace(), options.limits(), faults);
+        membership = read(names);
+        MetricsApi metricsApi = new MetricsApi(metrics, safety.metrics(RelayMetrics.of(membership, traffic, standIns)));
+        history = metricsApi.history(SHOWN);
+        RelayApi handler = new RelayApi(
+                options.topology(),
+                membership,
+                new RelayStatus(options.topology(), membership, standIns, traffic, log.run()),
+                events,
+                traffic.tap(),
+                safety,
+                new FaultsApi(faults, membership::named),
+                metricsApi,
+                Json.version(StandIn.config(
+                        options.members().get(0), options.topology(), options.shutdownGrace(), options.limits())));
+        api = new ApiServer(
+                options.listenNode(),
+                options.token(),
+                options.nodeTls(),
+                new ReaderLimit(
+                        options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH),
+                options.limits().apiConnections(),
+                traffic::exchangeFailed);
+    }
+
+    private Membership read(LogNames names) {
+        try {
+            return new Membership(
+                    names,
+                    options,
+                    MemberDocument.file(folders.take(Folders.STATE_DIR, options.stateDir()), options.topology()),
+                    standIns);
+        } catch (CannotRunException e) {
+            folders.close();
+            standIns.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Binds all ports before it dials a member. If another process has one of them, it is most often the same relay.
+     *
+     * @throws dev.rafthttp.admin.http.CannotListenException if a URL cannot be bound
+     */
+    @Override
+    public void start() {
+        api.bind();
+        try {
+            threads.start();
+        } catch (Exception e) {
+            throw new IllegalStateException("the relay's threads cannot be started", e);
+        }
+        membership.start();
+        history.start();
+        api.start();
+        LOG.info(
+                "relay of cluster {} {}, members {}, API at {}",
+                options.topology().cluster(),
+                options.topology()
+                        .local()
+                        .map(local -> "beside member " + local)
+                        .orElse("in front of all members"),
+                membership.all(),
+                options.listenNode());
+    }
+
+    @Override
+    public Duration grace() {
+        return options.shutdownGrace();
+    }
+
+    /**
+     * Makes faults beside those that are there.
+     *
+     * @param plan as the body of {@code PUT /v1/faults}
+     * @throws IllegalArgumentException naming every mistake
+     */
+    public void addFaults(JsonObject plan) {
+        faults.orElseThrow().add(plan, membership::named);
+    }
+
+    /** Ends all faults. */
+    public void endFaults() {
+        faults.orElseThrow().clear();
+    }
+
+    /** What was found so far of Raft's safety; empty if nothing is checked. */
+    public Optional<SafetyReport> safety() {
+        return safety.report();
+    }
+
+    /**
+     * Prepares a script, which can be started when the relay has been.
+     *
+     * @param end ends the relay
+     * @throws java.util.NoSuchElementException if the relay was made without faults
+     */
+    ScriptRun run(FaultScript script, Runnable end) {
+        return new ScriptRun(script, faults.orElseThrow(), log, end);
+    }
+
+    Membership membership() {
+        return membership;
+    }
+
+    Traffic traffic() {
+        return traffic;
+    }
+
+    @Override
+    public void close() {
+        // Before the stand-ins, whose end would otherwise cause an event for every lane.
+        events.close();
+        traffic.tap().close();
+        history.close();
+        api.close();
+        faults.ifPresent(FaultInjector::close);
+        standIns.close();
+        try {
+            threads.stop();
+        } catch (Exception e) {
+            LOG.warn("the relay's threads did not end cleanly", e);
+        }
+        folders.close();
+    }
+
+    @Override
+    public String toString() {
+        return "relay of cluster " + options.topology().cluster() + ", " + membership;
+    }
+}

@@ -1,0 +1,128 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.metrics.Collectors;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.StandIn;
+import dev.rafthttp.relay.proxy.StandIns;
+import dev.rafthttp.relay.traffic.Direction;
+import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
+import dev.rafthttp.relay.traffic.Traffic;
+import io.prometheus.metrics.model.registry.Collector;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/**
+ * What a relay tells Prometheus of the traffic between its members, and of connections to its fronts. It is read from
+ * what the relay counts anyway. Traffic of removed members is left out. All traffic of strangers is one direction.
+ */
+final class RelayMetrics {
+    private static final String STRANGER = "other";
+
+    private final Membership membership;
+    private final Traffic traffic;
+
+    /** Reads one direction. */
+    private interface DirectionReader {
+        void read(String from, String to, DirectionCounts counts);
+    }
+
+    private RelayMetrics(Membership membership, Traffic traffic) {
+        this.membership = membership;
+        this.traffic = traffic;
+    }
+
+    static List<Collector> of(Membership membership, Traffic traffic, StandIns standIns) {
+        RelayMetrics metrics = new RelayMetrics(membership, traffic);
+        return List.of(
+                metrics.types(
+                        "rafthttp_relay_received_messages_total",
+                        "Messages that came from the sender, on streams and in posts",
+                        TypeCounts::in),
+                metrics.types(
+                        "rafthttp_relay_sent_messages_total",
+                        "Messages that were passed on to the receiver",
+                        TypeCounts::out),
+                metrics.drops(),
+                metrics.directions(
+                        "rafthttp_relay_in_doubt_messages_total",
+                        "Messages that were passed on to a stream that broke before the receiver had them",
+                        DirectionCounts::inDoubtSum),
+                metrics.directions(
+                        "rafthttp_relay_undecodable_posts_total",
+                        "Posts of the sender that were no message",
+                        DirectionCounts::undecodableSum),
+                metrics.directions(
+                        "rafthttp_relay_corrupt_streams_total",
+                        "Streams of the sender that were closed because their bytes were not frames",
+                        DirectionCounts::corruptSum),
+                Collectors.refusedConnections(() -> sum(standIns, StandIn::refusedConnections)),
+                Collectors.refusedPeerRequests(() -> sum(standIns, StandIn::refusedRequests)),
+                Collectors.errors(traffic::errors));
+    }
+
+    private static <K> Map<K, Long> sum(StandIns standIns, Function<StandIn, Map<K, Long>> counts) {
+        Map<K, Long> sums = new HashMap<>();
+        standIns.all()
+                .forEach(standIn -> counts.apply(standIn).forEach((key, count) -> sums.merge(key, count, Long::sum)));
+        return sums;
+    }
+
+    private void forEach(DirectionReader reader) {
+        Set<MemberId> present = new HashSet<>();
+        for (RelayMember member : membership.all()) {
+            present.add(member.id());
+        }
+        traffic.directions().forEach((Direction direction, DirectionCounts counts) -> {
+            if (present.contains(direction.from()) && present.contains(direction.to())) {
+                reader.read(direction.from().toString(), direction.to().toString(), counts);
+            }
+        });
+        reader.read(STRANGER, STRANGER, traffic.others());
+    }
+
+    private Collector types(String name, String help, ToLongFunction<TypeCounts> count) {
+        return Collectors.counter(
+                name,
+                help,
+                counter -> forEach((from, to, counts) -> counts.types()
+                        .forEach((type, ofType) -> counter.add(count.applyAsLong(ofType), from, to, type.toString()))),
+                "from",
+                "to",
+                "type");
+    }
+
+    private Collector drops() {
+        return Collectors.counter(
+                "rafthttp_relay_dropped_messages_total",
+                "Messages that the relay dropped",
+                counter -> forEach((from, to, counts) -> counts.types()
+                        .forEach((type, ofType) -> ofType.dropped()
+                                .forEach((reason, messages) ->
+                                        counter.add(messages, from, to, type.toString(), reason)))),
+                "from",
+                "to",
+                "type",
+                "reason");
+    }
+
+    private Collector directions(String name, String help, ToLongFunction<DirectionCounts> count) {
+        return Collectors.counter(
+                name,
+                help,
+                counter -> forEach((from, to, counts) -> counter.add(count.applyAsLong(counts), from, to)),
+                "from",
+                "to");
+    }
+
+    @Override
+    public String toString() {
+        return "metrics of the relay with " + membership;
+    }
+}

@@ -1,0 +1,39 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.faults.FaultScript;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The options of a relay, validated.
+ *
+ * @param members the members, in the order of {@code --initial-cluster}
+ * @param listenNode the URL on which the HTTP API listens
+ * @param token the token that requests to the API must have; empty if they need none
+ * @param nodeTls TLS of the API; empty if it is not used
+ * @param shutdownGrace how long the relay may take to stop
+ * @param stateDir the folder for members that were added and removed at run time
+ * @param limits what messages and senders may take
+ * @param experiment what the relay does for experiments
+ * @param script when to make which faults; empty if there is no script
+ */
+public record RelayOptions(
+        Topology topology,
+        List<RelayMember> members,
+        URI listenNode,
+        Optional<TokenFile> token,
+        Optional<PeerTls> nodeTls,
+        Duration shutdownGrace,
+        Path stateDir,
+        Limits limits,
+        Experiment experiment,
+        Optional<FaultScript> script) {}

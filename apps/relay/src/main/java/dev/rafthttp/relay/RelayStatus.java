@@ -1,0 +1,131 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.relay.proxy.Removal;
+import dev.rafthttp.relay.proxy.StandIn;
+import dev.rafthttp.relay.proxy.StandIns;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.relay.traffic.Direction;
+import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.relay.traffic.Traffic;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/** Collects from all parts of a relay what {@code GET /v1/status} answers. Any thread. */
+final class RelayStatus {
+    private final Topology topology;
+    private final Membership membership;
+    private final StandIns standIns;
+    private final Traffic traffic;
+    private final String run;
+
+    /**
+     * The answer.
+     *
+     * @param form {@code alone} or {@code uplink}
+     * @param decodeErrors the sum of all directions; the same holds for {@code corrupt}
+     * @param refused the number of refused requests to the API, by the status of the answer
+     * @param errors how many requests and streams an error of the JVM has ended
+     * @param others the messages whose sender or receiver is not a member
+     */
+    private record Document(
+            ClusterId cluster,
+            String form,
+            Optional<MemberId> local,
+            String run,
+            List<MemberDocument> members,
+            List<Removal> removed,
+            long decodeErrors,
+            long corrupt,
+            Map<Integer, Long> refused,
+            long errors,
+            List<Counts> directions,
+            Counts others,
+            List<OneStandIn> standIns) {}
+
+    /** The counts of one direction. */
+    private record Counts(
+            Optional<MemberId> from,
+            Optional<MemberId> to,
+            long decodeErrors,
+            long corrupt,
+            long inDoubt,
+            Map<MessageType, DirectionCounts.TypeCounts> types) {
+        static Counts of(Optional<Direction> direction, DirectionCounts counts) {
+            return new Counts(
+                    direction.map(Direction::from),
+                    direction.map(Direction::to),
+                    counts.undecodableSum(),
+                    counts.corruptSum(),
+                    counts.inDoubtSum(),
+                    counts.types());
+        }
+    }
+
+    private record OneStandIn(
+            MemberId member,
+            String name,
+            Optional<String> version,
+            Map<String, Long> refusedConnections,
+            Map<Integer, Long> refusedPeerRequests,
+            List<PeerDocument> peers) {
+        static OneStandIn of(StandIn standIn) {
+            return new OneStandIn(
+                    standIn.member().id(),
+                    standIn.member().name(),
+                    standIn.version().map(ServerVersion::toString),
+                    standIn.refusedConnections(),
+                    standIn.refusedRequests(),
+                    standIn.status().peers().stream()
+                            .map(peer -> PeerDocument.of(peer, Optional.empty()))
+                            .toList());
+        }
+    }
+
+    /** @param run the ID of this run, which its events also have */
+    RelayStatus(Topology topology, Membership membership, StandIns standIns, Traffic traffic, String run) {
+        this.topology = topology;
+        this.membership = membership;
+        this.standIns = standIns;
+        this.traffic = traffic;
+        this.run = run;
+    }
+
+    /**
+     * The present status, as an object to be written in JSON.
+     *
+     * @param refused the number of refused requests to the API, by the status of the answer
+     */
+    Object whole(Map<Integer, Long> refused) {
+        List<Counts> directions = traffic.directions().entrySet().stream()
+                .map(each -> Counts.of(Optional.of(each.getKey()), each.getValue()))
+                .toList();
+        Counts others = Counts.of(Optional.empty(), traffic.others());
+        return new Document(
+                topology.cluster(),
+                topology.local().isPresent() ? "uplink" : "alone",
+                topology.local(),
+                run,
+                membership.all().stream()
+                        .map(member -> MemberDocument.of(member, topology))
+                        .toList(),
+                standIns.removed(),
+                sum(directions, others, Counts::decodeErrors),
+                sum(directions, others, Counts::corrupt),
+                refused,
+                traffic.errors(),
+                directions,
+                others,
+                standIns.all().stream().map(OneStandIn::of).toList());
+    }
+
+    private static long sum(List<Counts> directions, Counts others, ToLongFunction<Counts> count) {
+        return count.applyAsLong(others) + directions.stream().mapToLong(count).sum();
+    }
+}

@@ -1,0 +1,96 @@
+package dev.rafthttp.relay.faults;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.coupling.StreamControl;
+import dev.rafthttp.coupling.StreamCoupler.Direction;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.faults.Way;
+import dev.rafthttp.relay.traffic.Traffic;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * The faults in the messages to one member. Posted messages that get a fault go on by the streams, if anything is left of
+ * them. Any thread.
+ */
+public final class RelayFaults implements PostFaults {
+    private final FaultInjector faults;
+    private final MemberId receiver;
+    private final BiFunction<Message, MemberId, CompletionStage<Void>> onward;
+    private final Function<MemberId, Optional<StreamControl>> streams;
+    private final Traffic traffic;
+
+    /**
+     * @param onward sends a message by the stand-in of its sender
+     * @param streams gives the streams of a member's stand-in, if there is one now
+     */
+    public RelayFaults(
+            FaultInjector faults,
+            MemberId receiver,
+            BiFunction<Message, MemberId, CompletionStage<Void>> onward,
+            Function<MemberId, Optional<StreamControl>> streams,
+            Traffic traffic) {
+        this.faults = faults;
+        this.receiver = receiver;
+        this.onward = onward;
+        this.streams = streams;
+        this.traffic = traffic;
+    }
+
+    /** Sends a message that came on a stream, with a fault or without. */
+    public CompletionStage<Void> pass(Message message, MemberId sender) {
+        return faults.pass(message, new FromSender(sender));
+    }
+
+    @Override
+    public boolean takes(Message message, MemberId sender) {
+        return faults.fault(message, Lane.PIPELINE, new FromSender(sender)).isPresent();
+    }
+
+    @Override
+    public boolean loses(Message snapshot, MemberId sender) {
+        return faults.loses(snapshot, new FromSender(sender));
+    }
+
+    @Override
+    public String toString() {
+        return "way to member " + receiver + " with " + faults;
+    }
+
+    /** The sender decides about the way, and not the message's {@code from}. */
+    private final class FromSender implements Way {
+        private final MemberId sender;
+
+        FromSender(MemberId sender) {
+            this.sender = sender;
+        }
+
+        @Override
+        public CompletionStage<Void> send(Message message) {
+            return onward.apply(message, sender);
+        }
+
+        @Override
+        public void cut(Message message) {
+            StreamType type = Lane.of(message.getType()) == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
+            streams.apply(sender)
+                    .ifPresent(control -> control.close(
+                            receiver,
+                            type,
+                            Direction.OUTBOUND,
+                            new IOException("cut on purpose, by " + FaultsApi.PATH)));
+        }
+
+        @Override
+        public void dropped(Message message, String reason) {
+            traffic.of(sender, receiver).dropped(message.getType(), reason);
+        }
+    }
+}

@@ -1,0 +1,379 @@
+package dev.rafthttp.relay.forwarding;
+
+import dev.rafthttp.client.connector.PeerAddresses;
+import dev.rafthttp.client.connector.ClientTls;
+import dev.rafthttp.client.connector.AnyHostClient;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Protocol;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.Failures;
+import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.runtime.TlsReloader;
+import dev.rafthttp.admin.http.RefusedBody;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpURI;
+import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.QuietException;
+import org.eclipse.jetty.proxy.ProxyHandler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes a stand-in's requests, except the streams, on to the next hop, and the answers back; bodies pass as they arrive. It reads
+ * {@code POST /raft} and the heads of snapshots, to check and count the messages.
+ *
+ * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not answer, the sender's connection is
+ * closed, as on a direct link: etcd would take a 502 for the member's own answer.
+ */
+public final class Forwarder extends ProxyHandler.Reverse {
+    /** How long a request or its answer may stand still; etcd's {@code ReadTimeout} of its peer server. */
+    public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
+
+    /** How long a connection to the next hop is kept unused. WIRE: etcd closes a connection after 5 s of silence. */
+    private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(4);
+
+    /**
+     * How long connecting to the next hop may take. Unlike a stream, a request is not tried again: a member that joins asks each
+     * peer only once. WIRE: etcd itself dials for 1 s plus its election timeout, and so outlasts a lost SYN.
+     */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * No limit, in effect. Each connection to the next hop serves one at the front, where strangers give way to members. A
+     * limit here would let the requests of strangers hold up those of members.
+     */
+    private static final int MAX_CONNECTIONS = 1 << 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
+
+    private final LogLimiter failures = new LogLimiter(System::nanoTime);
+    private final QueuedThreadPool threads;
+    private final String relay;
+    private final PostInspector posts;
+    private final MemberId member;
+    private final HttpClientTransportOverHTTP connections;
+
+    /**
+     * @param member the member that the requests are for
+     * @param nextHop of that member, asked for each request
+     * @param threads shared, and neither started nor stopped here
+     * @param relay the name of this run in {@code Via}
+     * @param tls with next hops; empty: none
+     */
+    public Forwarder(
+            MemberId member,
+            Supplier<URI> nextHop,
+            QueuedThreadPool threads,
+            String relay,
+            PostInspector posts,
+            Optional<TlsReloader> tls) {
+        super(request -> HttpURI.build(nextHop.get().resolve("/").toString())
+                .pathQuery(request.getHttpURI().getPathQuery()));
+        this.threads = threads;
+        this.relay = relay;
+        this.posts = posts;
+        this.connections = ClientTls.transport(tls);
+        this.member = member;
+    }
+
+    @Override
+    protected HttpClient newHttpClient() {
+        ClientConnector connector = connections.getClientConnector();
+        connector.setSelectors(1);
+        connector.setExecutor(threads);
+        connector.setConnectTimeout(CONNECT_TIMEOUT);
+        connector.setIdleTimeout(UNUSED_TIMEOUT);
+        return new AnyHostClient(connections);
+    }
+
+    @Override
+    protected void configureHttpClient(HttpClient http) {
+        super.configureHttpClient(http);
+        http.setExecutor(threads);
+        Scheduler scheduler = new ScheduledExecutorScheduler("relay-client", true);
+        http.setScheduler(scheduler);
+        http.setSocketAddressResolver(new PeerAddresses(threads, scheduler, CONNECT_TIMEOUT));
+        http.setConnectTimeout(CONNECT_TIMEOUT.toMillis());
+        http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
+        http.setUserAgentField(null);
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+        boolean isPost = isPipeline(request) || isSnapshot(request);
+        Optional<Refused> refused = RequestRules.check(request)
+                .or(() -> isPost ? posts.admit(request, isSnapshot(request)) : Optional.empty());
+        if (refused.isPresent()) {
+            posts.refuseBody(request, response, callback, refused.get());
+            return true;
+        }
+        if (isPipeline(request)) {
+            posts.collect(
+                    request, response, callback, whole -> super.handle(new RelayedRequest(whole), response, callback));
+            return true;
+        }
+        return super.handle(new RelayedRequest(request), response, callback);
+    }
+
+    private static boolean isPipeline(Request request) {
+        return HttpMethod.POST.is(request.getMethod()) && Protocol.PIPELINE_PATH.equals(path(request));
+    }
+
+    private static boolean isSnapshot(Request request) {
+        return HttpMethod.POST.is(request.getMethod()) && Protocol.SNAPSHOT_PATH.equals(path(request));
+    }
+
+    private static String path(Request request) {
+        String path = request.getHttpURI().getCanonicalPath();
+        return path == null ? "" : path;
+    }
+
+    @Override
+    protected org.eclipse.jetty.client.Request newProxyToServerRequest(Request request, HttpURI rewritten) {
+        return super.newProxyToServerRequest(request, rewritten)
+                .tag(member)
+                .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                // Jetty has a connection then, and writes next.
+                .onRequestBegin(onward -> posts.begun(request));
+    }
+
+    /** Adds only what the front's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged heads. */
+    @Override
+    protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request onward) {
+        onward.headers(head -> head.add(HttpHeader.VIA, "1.1 " + relay));
+    }
+
+    @Override
+    protected org.eclipse.jetty.client.Request.Content newProxyToServerRequestContent(
+            Request request, Response response, org.eclipse.jetty.client.Request onward) {
+        return isSnapshot(request)
+                ? posts.peek(request)
+                : super.newProxyToServerRequestContent(request, response, onward);
+    }
+
+    @Override
+    protected org.eclipse.jetty.client.Response.CompleteListener newServerToProxyResponseListener(
+            Request request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
+        return isPipeline(request) || isSnapshot(request)
+                ? new AnswerToPost((RelayedRequest) request, onward, response, callback)
+                : new Answer((RelayedRequest) request, onward, response, callback);
+    }
+
+    /**
+     * Passes an answer on. If it comes before the end of the request's body, the next hop gets no more of the body. The
+     * rest is read and discarded, because otherwise the answer could be lost; see {@link RefusedBody}.
+     *
+     * <p>Jetty only logs what its listeners throw, such as an OutOfMemoryError. Both sides would then wait for ever, so
+     * the exchange is ended here.
+     */
+    private class Answer extends ProxyResponseListener {
+        private final RelayedRequest request;
+        private final org.eclipse.jetty.client.Request onward;
+        private final Response response;
+        private final Callback callback;
+        private boolean early;
+
+        Answer(RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
+            super(request, onward, response, callback);
+            this.request = request;
+            this.onward = onward;
+            this.response = response;
+            this.callback = callback;
+        }
+
+        /** Replaces the date that Jetty gives each answer by the next hop's. */
+        @Override
+        public void onHeaders(org.eclipse.jetty.client.Response answer) {
+            super.onHeaders(answer);
+            String date = answer.getHeaders().get(HttpHeader.DATE);
+            if (date != null) {
+                response.getHeaders().put(HttpHeader.DATE, date);
+            }
+        }
+
+        @Override
+        public void onContent(org.eclipse.jetty.client.Response answer, Content.Chunk chunk, Runnable demander) {
+            try {
+                write(answer, chunk, demander);
+            } catch (RuntimeException | Error e) {
+                var ignored = answer.abort(e);
+            }
+        }
+
+        /** Writes a piece of the answer. */
+        void write(org.eclipse.jetty.client.Response answer, Content.Chunk chunk, Runnable demander) {
+            super.onContent(answer, chunk, demander);
+        }
+
+        @Override
+        public void onSuccess(org.eclipse.jetty.client.Response answer) {
+            try {
+                writeEnd(answer);
+            } catch (RuntimeException | Error e) {
+                failed(e);
+            }
+            early = request.leave();
+            if (early) {
+                var ignored = onward.abort(new IOException("answered before the end of the request"));
+            }
+        }
+
+        /** Writes what is left of the answer; this is its callback. */
+        void writeEnd(org.eclipse.jetty.client.Response answer) {
+            super.onSuccess(answer);
+        }
+
+        @Override
+        public void onComplete(Result result) {
+            if (!early) {
+                super.onComplete(result);
+                return;
+            }
+            Callback afterRest = Callback.from(() -> RefusedBody.readRest(request.rest(), callback), callback::failed);
+            var ignored = whenComplete((written, failure) -> {
+                if (failure == null) {
+                    onProxyToClientResponseComplete(request, onward, result.getResponse(), response, afterRest);
+                } else {
+                    onProxyToClientResponseFailure(request, onward, result.getResponse(), response, callback, failure);
+                }
+            });
+        }
+    }
+
+    /**
+     * Passes an answer to a post on, unless it is a 403 that does not say that the sender has been removed.
+     *
+     * <p>WIRE: etcd takes any 403 on a post for its removal, and stops for good. A proxy's 403 has other reasons, and
+     * becomes a 502 with the proxy's words.
+     */
+    private final class AnswerToPost extends Answer {
+        /** Longer than the words of a removal, and enough of a proxy's words for people. */
+        private static final int MAX_BYTES = 256;
+
+        private final RelayedRequest request;
+        private final Response response;
+        private final ByteString.Output forbidden = ByteString.newOutput(MAX_BYTES);
+
+        AnswerToPost(
+                RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
+            super(request, onward, response, callback);
+            this.request = request;
+            this.response = response;
+        }
+
+        @Override
+        public void onBegin(org.eclipse.jetty.client.Response answer) {
+            posts.answering(request);
+            super.onBegin(answer);
+        }
+
+        @Override
+        void write(org.eclipse.jetty.client.Response answer, Content.Chunk chunk, Runnable demander) {
+            if (answer.getStatus() != HttpStatus.FORBIDDEN_403) {
+                super.write(answer, chunk, demander);
+                return;
+            }
+            ByteBuffer piece = chunk.getByteBuffer().slice();
+            byte[] some = new byte[Math.min(piece.remaining(), MAX_BYTES - forbidden.size())];
+            piece.get(some);
+            forbidden.write(some, 0, some.length);
+            demander.run();
+        }
+
+        @Override
+        void writeEnd(org.eclipse.jetty.client.Response answer) {
+            if (answer.getStatus() != HttpStatus.FORBIDDEN_403) {
+                super.writeEnd(answer);
+                return;
+            }
+            ByteString body = forbidden.toByteString();
+            String words = body.toStringUtf8().strip();
+            if (words.equals(Protocol.POST_FROM_REMOVED_MEMBER)) {
+                response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.size());
+                response.write(true, body.asReadOnlyByteBuffer(), this);
+                return;
+            }
+            response.getHeaders().clear();
+            posts.refuse(response, this, HttpStatus.BAD_GATEWAY_502, "the next hop answered 403 \"" + words + "\"");
+        }
+    }
+
+    @Override
+    protected void onProxyToClientResponseComplete(
+            Request request,
+            org.eclipse.jetty.client.Request onward,
+            org.eclipse.jetty.client.Response answer,
+            Response response,
+            Callback callback) {
+        posts.answered(request, answer.getStatus());
+        super.onProxyToClientResponseComplete(request, onward, answer, response, callback);
+    }
+
+    @Override
+    protected void onProxyToClientResponseFailure(
+            Request request,
+            org.eclipse.jetty.client.Request onward,
+            org.eclipse.jetty.client.Response answer,
+            Response response,
+            Callback callback,
+            Throwable failure) {
+        posts.answered(request, answer.getStatus());
+        ((RelayedRequest) request).abandon();
+        super.onProxyToClientResponseFailure(request, onward, answer, response, callback, failure);
+    }
+
+    @Override
+    protected void onServerToProxyResponseFailure(
+            Request request,
+            org.eclipse.jetty.client.Request onward,
+            org.eclipse.jetty.client.Response answer,
+            Response response,
+            Callback callback,
+            Throwable failure) {
+        if (posts.answerRefused(request, response, callback)) {
+            return;
+        }
+        ((RelayedRequest) request).abandon();
+        posts.failed(request);
+        log(onward, failure);
+        request.getConnectionMetaData().getConnection().getEndPoint().close(failure);
+        // Already logged. Jetty would log a stack trace for each of the many requests to a member that is away.
+        callback.failed(new QuietException.Exception(failure));
+    }
+
+    private void log(org.eclipse.jetty.client.Request onward, Throwable failure) {
+        long suppressed = failures.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "no answer to {} {}, whose sender's connection is closed: {}; {} more since the last such line",
+                    onward.getMethod(),
+                    onward.getURI(),
+                    Failures.brief(failure),
+                    suppressed);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "forwarder to member " + member + ", " + getState();
+    }
+}

@@ -1,0 +1,5 @@
+/** Checks the requests to a front, except streams, and passes them on to the member behind it. */
+@NullMarked
+package dev.rafthttp.relay.forwarding;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,255 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.StreamType;
+import dev.rafthttp.coupling.StreamControl;
+import dev.rafthttp.coupling.StreamCoupler;
+import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * All couplings. Passes each event of a stand-in's stream to the coupling that the stream belongs to. Any thread.
+ *
+ * <p>For a link from A to B, the source is the stream from A to B's stand-in, and the sink is the stream from A's
+ * stand-in to B. This holds in both forms of a relay.
+ */
+final class Couplings {
+    /** What the stand-in of a member announces until the member has announced its own version. */
+    static final ServerVersion UNTOLD = new ServerVersion(3, 6, 0);
+
+    private final Topology topology;
+    private final Function<MemberId, Optional<StreamControl>> streams;
+    private final Coupling.Timer timer;
+    private final RelayEvents events;
+    private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
+
+    /** The etcd versions that the members have announced. Their stand-ins announce the same. */
+    private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
+
+    /** @param streams gives the streams of a member's stand-in, if there is one now */
+    Couplings(
+            Topology topology,
+            Function<MemberId, Optional<StreamControl>> streams,
+            Coupling.Timer timer,
+            RelayEvents events) {
+        this.topology = topology;
+        this.streams = streams;
+        this.timer = timer;
+        this.events = events;
+    }
+
+    /** The coupler for the stand-in of a member. */
+    StreamCoupler of(MemberId standsFor) {
+        return new StandInCoupler(standsFor);
+    }
+
+    /** A member's stand-in begins to talk to another member. Call once, until one of them is forgotten. */
+    void met(MemberId standsFor, MemberId other) {
+        Stream.of(StreamType.values())
+                .forEach(type -> coupling(new Link(standsFor, other, type)).start());
+    }
+
+    /** The etcd version that a member has announced; empty before its first stream. */
+    Optional<ServerVersion> versionOf(MemberId member) {
+        return Optional.ofNullable(versions.get(member));
+    }
+
+    /** The other relays have been told another version. They are told the new one when a stream is dialled. */
+    private void versionChanged(MemberId member) {
+        couplings.forEach((link, coupling) -> {
+            if (link.from().equals(member)) {
+                coupling.dialSinkAgain(new PeerUnreachableException("member " + member + " announces another version"));
+            }
+        });
+    }
+
+    /** A member has been removed. */
+    void forget(MemberId member) {
+        versions.remove(member);
+        couplings.forEach((link, coupling) -> {
+            if (link.from().equals(member) || link.to().equals(member)) {
+                couplings.remove(link, coupling);
+                coupling.close();
+            }
+        });
+    }
+
+    /** Refuses the streams for which a member is waiting. */
+    void refuse(MemberId member, RaftTransportException cause) {
+        couplings.forEach((link, coupling) -> {
+            if (link.to().equals(member)) {
+                coupling.refuse(cause);
+            }
+        });
+    }
+
+    /**
+     * Tells a coupling what happened to its streams, if it exists. Only {@link #met} and a request create one. A late
+     * event of a removed member must not, because the new coupling would dial that member for ever.
+     */
+    private void tell(Link link, Consumer<Coupling> event) {
+        Coupling coupling = couplings.get(link);
+        if (coupling != null) {
+            event.accept(coupling);
+        }
+    }
+
+    private Coupling coupling(Link link) {
+        return couplings.computeIfAbsent(link, any -> {
+            SourceEnd source = new SourceEnd(link);
+            return new Coupling(link, source, new SinkEnd(link), timer, events);
+        });
+    }
+
+    private final class StandInCoupler implements StreamCoupler {
+        private final MemberId standsFor;
+
+        StandInCoupler(MemberId standsFor) {
+            this.standsFor = standsFor;
+        }
+
+        private Link source(MemberId peer, StreamType type) {
+            return new Link(peer, standsFor, type);
+        }
+
+        private Link sink(MemberId peer, StreamType type) {
+            return new Link(standsFor, peer, type);
+        }
+
+        @Override
+        public boolean dialsByItself(MemberId peer, StreamType type) {
+            return false;
+        }
+
+        @Override
+        public Optional<ServerVersion> announcedVersion() {
+            return Optional.of(versionOf(standsFor).orElse(UNTOLD));
+        }
+
+        @Override
+        public void versionAnnounced(MemberId peer, ServerVersion version) {
+            ServerVersion before = versions.put(peer, version);
+            if (!version.equals(before == null ? UNTOLD : before)) {
+                versionChanged(peer);
+            }
+        }
+
+        @Override
+        public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
+            if (direction == Direction.INBOUND) {
+                coupling(source(peer, type)).sourceAsked(request);
+            } else {
+                coupling(sink(peer, type)).sinkAsked(request);
+            }
+        }
+
+        @Override
+        public void opened(MemberId peer, StreamType type, Direction direction) {
+            if (direction == Direction.INBOUND) {
+                tell(source(peer, type), Coupling::sourceOpened);
+            } else {
+                tell(sink(peer, type), Coupling::sinkOpened);
+            }
+        }
+
+        @Override
+        public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
+            Coupling coupling = couplings.get(source(peer, type));
+            // Without a coupling a member has been removed, which closes its streams.
+            return coupling == null ? new CompletableFuture<>() : coupling.whenAttached();
+        }
+
+        @Override
+        public void closed(MemberId peer, StreamType type, Direction direction, Throwable cause) {
+            if (direction == Direction.INBOUND) {
+                tell(source(peer, type), coupling -> coupling.sourceClosed(cause));
+            } else {
+                tell(sink(peer, type), coupling -> coupling.sinkClosed(cause));
+            }
+        }
+
+        @Override
+        public void refused(MemberId peer, StreamType type, RaftTransportException cause) {
+            events.dialFailed(peer, standsFor, type, cause);
+            if (topology.isDirect(peer)) {
+                tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
+            } else {
+                tell(sink(peer, type), Coupling::sinkRefused);
+            }
+        }
+    }
+
+    /** Where a link's messages arrive. The relay dials it, unless the writer is behind an uplink. */
+    private final class SourceEnd implements Coupling.End {
+        private final Link link;
+
+        SourceEnd(Link link) {
+            this.link = link;
+        }
+
+        @Override
+        public boolean isDialled() {
+            return topology.isDirect(link.from());
+        }
+
+        @Override
+        public void dial() {
+            streams.apply(link.to())
+                    .ifPresentOrElse(
+                            control -> control.dial(link.from(), link.type()),
+                            () -> tell(
+                                    link,
+                                    coupling -> coupling.sourceRefused(new PeerUnreachableException(
+                                            "nothing stands for member " + link.to() + " now"))));
+        }
+
+        @Override
+        public void close(Throwable cause) {
+            streams.apply(link.to())
+                    .ifPresent(
+                            control -> control.close(link.from(), link.type(), StreamCoupler.Direction.INBOUND, cause));
+        }
+    }
+
+    /** Where a link's messages leave. The reader dials it, unless the reader is behind an uplink. */
+    private final class SinkEnd implements Coupling.End {
+        private final Link link;
+
+        SinkEnd(Link link) {
+            this.link = link;
+        }
+
+        @Override
+        public boolean isDialled() {
+            return !topology.isDirect(link.to());
+        }
+
+        @Override
+        public void dial() {
+            streams.apply(link.from())
+                    .ifPresentOrElse(
+                            control -> control.dial(link.to(), link.type()), () -> tell(link, Coupling::sinkRefused));
+        }
+
+        @Override
+        public void close(Throwable cause) {
+            streams.apply(link.from())
+                    .ifPresent(
+                            control -> control.close(link.to(), link.type(), StreamCoupler.Direction.OUTBOUND, cause));
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "couplings " + couplings;
+    }
+}

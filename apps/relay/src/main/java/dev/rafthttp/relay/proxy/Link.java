@@ -1,0 +1,12 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.StreamType;
+import dev.rafthttp.member.MemberId;
+
+/** One lane of one direction: what a stream between two members is for. */
+record Link(MemberId from, MemberId to, StreamType type) {
+    @Override
+    public String toString() {
+        return from + " → " + to + " (" + type.label() + ")";
+    }
+}

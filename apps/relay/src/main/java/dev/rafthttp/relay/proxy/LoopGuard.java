@@ -1,0 +1,68 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.admin.http.RefusedBody;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Refuses requests that this relay itself has sent. They come back if a next hop leads to a front of the relay,
+ * and would circle without end. The options are checked for that, but an address translation, or a name that
+ * changes, shows only here.
+ *
+ * <p>Every request that is passed on names the relay in {@code Via}, as RFC 9110 asks of a proxy. Streams
+ * need no mark: a stream that comes back, directly or through another relay, asks for a link that is attached
+ * or waits already, and ends.
+ */
+final class LoopGuard extends Handler.Wrapper {
+    private static final Logger LOG = LoggerFactory.getLogger(LoopGuard.class);
+
+    private final LogLimiter refusals = new LogLimiter(System::nanoTime);
+    private final String relay;
+    private final MemberId standsFor;
+
+    /**
+     * @param relay this run's name in {@code Via}
+     * @param standsFor the member at whose front it is
+     */
+    LoopGuard(String relay, MemberId standsFor, Handler front) {
+        super(front);
+        this.relay = relay;
+        this.standsFor = standsFor;
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        boolean isOurs =
+                request.getHeaders().getValuesList(HttpHeader.VIA).stream().anyMatch(via -> via.contains(relay));
+        if (!isOurs) {
+            return super.handle(request, response, callback);
+        }
+        long suppressed = refusals.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "{} {} has come back to this relay, at the front of member {}: its next hop is a front of the relay itself."
+                            + " Set the next hop to an address where a member listens; {} more since the last such line",
+                    request.getMethod(),
+                    request.getHttpURI().getPath(),
+                    standsFor,
+                    suppressed);
+        }
+        response.setStatus(HttpStatus.LOOP_DETECTED_508);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain; charset=utf-8");
+        Content.Sink.write(
+                response,
+                true,
+                "the relay's next hop is the relay itself, at the front of member " + standsFor + "\n",
+                RefusedBody.lingering(request, response, callback));
+        return true;
+    }
+}

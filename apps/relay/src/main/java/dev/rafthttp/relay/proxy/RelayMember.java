@@ -1,0 +1,19 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.member.MemberId;
+import java.net.URI;
+import java.util.List;
+
+/**
+ * A member of the cluster, as the relay sees it.
+ *
+ * @param id the member
+ * @param name what users call it
+ * @param fronts its advertised peer URLs, where the other members look for it; 1 or more
+ * @param nextHop where the relay reaches it: the member's target, or the uplink of the relay beside it
+ */
+public record RelayMember(MemberId id, String name, List<URI> fronts, URI nextHop) {
+    public RelayMember {
+        fronts = List.copyOf(fronts);
+    }
+}

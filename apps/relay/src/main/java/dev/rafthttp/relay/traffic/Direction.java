@@ -1,0 +1,6 @@
+package dev.rafthttp.relay.traffic;
+
+import dev.rafthttp.member.MemberId;
+
+/** From one member to another. */
+public record Direction(MemberId from, MemberId to) {}

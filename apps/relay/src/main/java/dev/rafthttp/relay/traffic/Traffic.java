@@ -1,0 +1,147 @@
+package dev.rafthttp.relay.traffic;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.metrics.PeerMetrics;
+import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.tap.Tap;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+
+/**
+ * Counts what has passed the relay, by direction: on streams, as the transports report, and in posts. Messages between members that
+ * are or were configured are counted by direction, and all others together. Any thread.
+ */
+public final class Traffic {
+    private static final Comparator<Direction> BY_IDS =
+            Comparator.comparing(Direction::from).thenComparing(Direction::to);
+
+    private final Set<MemberId> known = ConcurrentHashMap.newKeySet();
+    private final Map<Direction, DirectionCounts> directions = new ConcurrentHashMap<>();
+    private final DirectionCounts others = new DirectionCounts();
+    private final LongAdder errors = new LongAdder();
+    private final Tap tap;
+    private final Function<MemberId, TransportMetrics> metrics;
+
+    /** Counts what passes, and nothing else. */
+    public Traffic() {
+        this(any -> TransportMetrics.NONE, new Tap());
+    }
+
+    /**
+     * @param metrics receive everything that the transport that stands for a member counts
+     * @param tap is shown each message once, when it has come from its sender
+     */
+    public Traffic(Function<MemberId, TransportMetrics> metrics, Tap tap) {
+        this.metrics = metrics;
+        this.tap = tap;
+    }
+
+    /** Shows the messages to its readers. */
+    public Tap tap() {
+        return tap;
+    }
+
+    /** From now on a member's messages are counted by themselves. */
+    public void know(MemberId member) {
+        known.add(member);
+    }
+
+    /** Whether a member is or was one of the cluster. */
+    public boolean isKnown(MemberId member) {
+        return known.contains(member);
+    }
+
+    public DirectionCounts of(MemberId from, MemberId to) {
+        return isKnown(from) && isKnown(to)
+                ? directions.computeIfAbsent(new Direction(from, to), any -> new DirectionCounts())
+                : others;
+    }
+
+    /** All directions in which there was anything, in the order of their IDs. */
+    public Map<Direction, DirectionCounts> directions() {
+        Map<Direction, DirectionCounts> sorted = new TreeMap<>(BY_IDS);
+        sorted.putAll(directions);
+        return sorted;
+    }
+
+    /** The counts of all other messages. */
+    public DirectionCounts others() {
+        return others;
+    }
+
+    /** An error of the JVM, such as a lack of memory, has ended a request or a stream. */
+    public void exchangeFailed() {
+        errors.increment();
+    }
+
+    /** How many requests and streams an error of the JVM has ended. */
+    public long errors() {
+        return errors.sum();
+    }
+
+    /** The streams of the transport that stands for a member. */
+    public TransportMetrics streamsOf(MemberId standsFor) {
+        TransportMetrics counts = new TransportMetrics() {
+            @Override
+            public PeerMetrics forPeer(MemberId peer) {
+                return new StreamCounts(of(peer, standsFor), of(standsFor, peer));
+            }
+
+            @Override
+            public void exchangeFailed() {
+                Traffic.this.exchangeFailed();
+            }
+        };
+        return counts.and(metrics.apply(standsFor));
+    }
+
+    private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerMetrics {
+        /** Reasons to drop a received message before the callback has it, and before it counts as received. */
+        private static final Set<DropReason> BEFORE_THE_CALLBACK = Set.of(
+                DropReason.PROPOSALS_FULL,
+                DropReason.TO_MISMATCH,
+                DropReason.FROM_MISMATCH,
+                DropReason.FROM_REMOVED,
+                DropReason.LOCAL_TYPE,
+                DropReason.WRONG_LANE,
+                DropReason.EMPTY);
+
+        @Override
+        public void received(Lane lane, MessageType type, int messages, long bytes) {
+            in.in(type, messages);
+        }
+
+        @Override
+        public void sent(Lane lane, MessageType type, int messages, long bytes) {
+            out.out(type, messages);
+        }
+
+        @Override
+        public void dropped(Lane lane, MessageType type, DropReason reason) {
+            if (BEFORE_THE_CALLBACK.contains(reason)) {
+                in.in(type, 1);
+                in.dropped(type, reason.label());
+            } else {
+                out.dropped(type, reason.label());
+            }
+        }
+
+        @Override
+        public void inDoubt(Lane lane, long messages) {
+            out.inDoubt(messages);
+        }
+
+        @Override
+        public void corrupt(Lane lane) {
+            in.corrupt();
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.RawConnection;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Protocol;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.inbound.MessageRules;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** What each version of etcd wrote passes a relay unchanged: which fields are set, too, and not only their values. */
+class GoldenRelayTest {
+    private static final MemberId WRITER = new MemberId(GoldenStream.WRITER);
+    private static final MemberId READER = new MemberId(GoldenStream.READER);
+
+    /** For tests of posts. */
+    static final List<String> FOLDERS = GoldenStream.FOLDERS;
+
+    private final ScriptedOrigin writer = new ScriptedOrigin();
+    private final URI frontOfWriter = Relays.freeUrl();
+    private final URI frontOfReader = Relays.freeUrl();
+    private final URI reader = Relays.freeUrl();
+    private final Relay relay = new Relay(
+            new LogNames(),
+            Relays.options(
+                    Relays.member(WRITER, frontOfWriter, writer.url()), Relays.member(READER, frontOfReader, reader)));
+
+    /** The one that the writer has written; it stays open until the end of the test. */
+    private volatile @Nullable RawConnection stream;
+
+    @BeforeEach
+    void start() {
+        relay.start();
+    }
+
+    @AfterEach
+    void close() {
+        relay.close();
+        writer.close();
+        close(stream);
+    }
+
+    private static void close(@Nullable RawConnection connection) {
+        if (connection != null) {
+            connection.close();
+        }
+    }
+
+    /**
+     * Writes the capture on a stream of its lane, and refuses all else. On a busy machine the relay may give up the first stream
+     * before it has read anything, and asks for another.
+     */
+    private void write(GoldenStream golden, RecordingCallback raft) {
+        StreamType type = StreamType.valueOf(golden.lane().name());
+        while (true) {
+            RawConnection next;
+            try {
+                next = writer.accept();
+            } catch (UncheckedIOException closed) {
+                return;
+            }
+            if (raft.processed().isEmpty() && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
+                close(stream);
+                stream = next;
+                next.send("HTTP/1.1 200 OK\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
+                        .send(Integer.toHexString(golden.bytes().length) + "\n")
+                        .send(golden.bytes())
+                        .send("\n");
+            } else {
+                next.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n")
+                        .close();
+            }
+        }
+    }
+
+    static Stream<GoldenStream> streams() {
+        // Link heartbeats belong to one connection, and do not pass.
+        return GoldenStream.all().filter(golden -> !golden.name().endsWith("heartbeats"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("streams")
+    void shouldGiveTheReaderWhatEtcdWroteOnAStream(GoldenStream golden) {
+        RecordingCallback raft = new RecordingCallback();
+        Thread writing = new Thread(() -> write(golden, raft), "writer");
+        writing.start();
+        TransportConfig config = TransportConfig.builder(READER, Relays.CLUSTER)
+                .peerUrls(List.of(frontOfReader))
+                .peerDialect(Dialect.ETCD)
+                // Only the first stream brings the capture, so no dial may be given up.
+                .dialTimeout(Duration.ofSeconds(20))
+                .build();
+        try (JettyRaftTransport member = JettyRaftTransport.builder(config, raft)
+                .listen(reader.getHost(), reader.getPort())
+                .build()) {
+            member.addPeer(WRITER, List.of(frontOfWriter));
+            member.start();
+
+            // A capture also has what no Raft sends to another member.
+            MessageRules rules = new MessageRules(READER, removed -> false);
+            List<Message> passing = golden.messages().stream()
+                    .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)
+                    .toList();
+            await().atMost(Duration.ofMinutes(1)).until(() -> raft.processed().size() >= passing.size());
+            // Some overtake others: proposals, and those that were posted because a stream was not open yet.
+            assertThat(raft.processed()).containsExactlyInAnyOrderElementsOf(passing);
+        }
+    }
+
+    @ParameterizedTest
+    @FieldSource("FOLDERS")
+    void shouldPassTheSameBytesWhenEtcdPostsAMessage(String folder) {
+        passes("/raft", GoldenStream.read(folder + "/raft.bin"));
+    }
+
+    @ParameterizedTest
+    @FieldSource("FOLDERS")
+    void shouldPassTheSameBytesWhenEtcdPostsASnapshot(String folder) {
+        passes("/raft/snapshot", GoldenStream.read(folder + "/raft-snapshot.bin"));
+    }
+
+    /** The writer posts to the reader, whom the scripted member plays here. */
+    private void passes(String path, byte[] body) {
+        try (ScriptedOrigin target = new ScriptedOrigin();
+                RawConnection client = RawConnection.to(frontOfReader)) {
+            relay.membership().put(Relays.member(READER, frontOfReader, target.url()));
+            client.send("POST " + path + " HTTP/1.1\nHost: any\nX-Server-From: " + WRITER
+                    + "\nX-Etcd-Cluster-ID: cafe\nContent-Type: application/octet-stream\nContent-Length: "
+                    + body.length
+                    + "\n\n");
+            Thread sending = new Thread(() -> client.send(body), "sender");
+            sending.start();
+            try (RawConnection next = target.accept()) {
+                assertThat(next.head()).startsWith("POST " + path + " ");
+                assertThat(next.bytes(body.length)).isEqualTo(body);
+                next.send("HTTP/1.1 204 No Content\n\n");
+                assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            }
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.Relays;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.StandIns;
+import dev.rafthttp.relay.traffic.Traffic;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Questions about the members while they change. */
+class MembershipTest {
+    private static final RelayMember MEMBER =
+            Relays.member(Relays.A, URI.create("http://127.0.0.1:11380"), URI.create("http://127.0.0.1:21380"));
+
+    private final RelayOptions options = Relays.options(MEMBER);
+    private final StandIns standIns = new StandIns(
+            options.topology(),
+            new Traffic(),
+            new EventLog(),
+            new QueuedThreadPool(),
+            Duration.ofSeconds(2),
+            Limits.OF_JVM,
+            Optional.empty());
+
+    private final LogNames names = new LogNames();
+    private final Membership membership =
+            new Membership(names, options, MemberDocument.file(options.stateDir(), options.topology()), standIns);
+
+    @AfterEach
+    void close() {
+        standIns.close();
+    }
+
+    /** A change holds the lock while names are looked up, which takes seconds when the name server is silent. */
+    @Test
+    void shouldAnswerWhileAChangeIsUnderWay() throws Exception {
+        List<RelayMember> all;
+        synchronized (membership) {
+            all = CompletableFuture.supplyAsync(membership::all).get(20, TimeUnit.SECONDS);
+            assertThat(CompletableFuture.supplyAsync(() -> membership.find(Relays.A))
+                            .get(20, TimeUnit.SECONDS))
+                    .contains(MEMBER);
+        }
+        assertThat(all).containsExactly(MEMBER);
+    }
+
+    @Test
+    void shouldStayAsTheyWereToWhomTheyWereShownWhenMembersChange() {
+        List<RelayMember> before = membership.all();
+
+        membership.remove(Relays.A);
+
+        assertThat(before).containsExactly(MEMBER);
+        assertThat(membership.all()).isEmpty();
+        assertThat(membership.find(Relays.A)).isEmpty();
+    }
+
+    /** The name decides which certificate the member may have. */
+    @Test
+    void shouldKeepTheNameOfAMemberWhenItsNewFrontCannotBeBound() throws Exception {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            URI front = URI.create("http://127.0.0.1:" + taken.getLocalPort());
+            RelayMember moved = new RelayMember(Relays.A, "other", List.of(front), MEMBER.nextHop());
+
+            assertThatThrownBy(() -> membership.put(moved)).isInstanceOf(CannotListenException.class);
+        }
+
+        assertThat(membership.find(Relays.A)).contains(MEMBER);
+        assertThat(names.of(Relays.A)).isEqualTo(MEMBER.name());
+    }
+}

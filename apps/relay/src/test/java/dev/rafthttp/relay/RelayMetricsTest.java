@@ -1,0 +1,52 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.Relays;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.fixture.MetricsPage;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** {@code GET /metrics} of a relay, in front of member a. Member b comes and goes. */
+class RelayMetricsTest extends RelayFixture {
+    private String metrics() throws IOException, InterruptedException {
+        return HttpClient.newHttpClient()
+                .send(
+                        HttpRequest.newBuilder(options.listenNode().resolve("/metrics"))
+                                .build(),
+                        BodyHandlers.ofString())
+                .body();
+    }
+
+    @Test
+    void shouldTellWhatPassedBetweenPresentMembersAndWhatThePageSays() throws Exception {
+        relay.membership().put(Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
+        counts().in(MessageType.MsgApp, 2);
+        counts().out(MessageType.MsgApp, 1);
+        counts().dropped(MessageType.MsgApp, "no_stand_in");
+        relay.traffic().others().in(MessageType.MsgVote, 1);
+
+        String metrics = metrics();
+        assertThat(metrics)
+                .contains(
+                        "rafthttp_relay_received_messages_total{from=\"b\",to=\"a\",type=\"MsgApp\"} 2.0",
+                        "rafthttp_relay_sent_messages_total{from=\"b\",to=\"a\",type=\"MsgApp\"} 1.0",
+                        "rafthttp_relay_received_messages_total{from=\"other\",to=\"other\",type=\"MsgVote\"} 1.0",
+                        "etcd_network_active_peers{Local=\"a\",Remote=\"b\"} 0.0",
+                        "etcd_network_active_peers{Local=\"b\",Remote=\"a\"} 0.0");
+        Map<String, String> exported = MetricsPage.rows(metrics);
+        exported.keySet().removeIf(name -> !name.startsWith("rafthttp_relay_"));
+        assertThat(String.join("\n", exported.values()))
+                .isEqualTo(String.join(
+                        "\n", MetricsPage.section("The traffic of a relay").values()));
+        assertThat(MetricsPage.names()).containsAll(MetricsPage.rows(metrics).keySet());
+
+        relay.membership().remove(Relays.B);
+        assertThat(metrics()).doesNotContain("\"b\"");
+    }
+}

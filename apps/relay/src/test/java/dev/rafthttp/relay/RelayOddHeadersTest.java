@@ -1,0 +1,59 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.Relays;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.fixture.OddHeaders;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A header that cannot be read is a mistake of the client, in the relay's API and at its fronts. */
+class RelayOddHeadersTest {
+    private final URI front = Relays.freeUrl();
+    private HttpServer member;
+    private Relay relay;
+    private URI node;
+
+    @BeforeEach
+    void start() throws IOException {
+        member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        member.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        member.start();
+        RelayOptions options = Relays.options(Relays.member(
+                Relays.A,
+                front,
+                URI.create("http://127.0.0.1:" + member.getAddress().getPort())));
+        node = options.listenNode();
+        relay = new Relay(new LogNames(), options);
+        relay.start();
+    }
+
+    @AfterEach
+    void close() {
+        relay.close();
+        member.stop(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"GET /v1/status", "GET /v1/events", "GET /v1/tap", "PUT /v1/members/c"})
+    void shouldBlameTheClientWhenARequestToTheApiHasAnOddHeader(String request) throws Exception {
+        assertThat(OddHeaders.blamedOnTheServer(node, request)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"GET /version", "POST /raft", "POST /raft/snapshot", "GET /raft/stream/message/b"})
+    void shouldBlameTheClientWhenARequestToAFrontHasAnOddHeader(String request) throws Exception {
+        assertThat(OddHeaders.blamedOnTheServer(front, request)).isEmpty();
+    }
+}

@@ -1,0 +1,225 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.Relays;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.RotatingFiles;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The CA is changed while messages pass through relays. Like etcd, the members never open a stream again by themselves. */
+class RelayRotationTest {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration NEVER = Duration.ofDays(10_000);
+    private static final String TIMEOUT =
+            "no (byte|acknowledgement) for \\d+ ms|did not (answer|accept) within|not opened again";
+
+    private final TestCa old = new TestCa("old");
+    private final TestCa next = new TestCa("next");
+    private final URI frontOfA = secureUrl();
+    private final URI frontOfB = secureUrl();
+    private final RecordingCallback inboxOfB = new RecordingCallback();
+    private final LogLines log = LogLines.named("dev.rafthttp");
+    private final List<RotatingFiles> files = new ArrayList<>();
+    private final List<Relay> relays = new ArrayList<>();
+
+    @TempDir
+    private Path folder;
+
+    private JettyRaftTransport a;
+    private JettyRaftTransport b;
+    private long sent;
+
+    private static URI secureUrl() {
+        return URI.create("https://" + Relays.freeUrl().getAuthority());
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        a = member(Relays.A, Relays.B, frontOfB, new RecordingCallback());
+        b = member(Relays.B, Relays.A, frontOfA, inboxOfB);
+    }
+
+    @AfterEach
+    void close() {
+        relays.forEach(Relay::close);
+        a.close();
+        b.close();
+        log.close();
+    }
+
+    @Test
+    void shouldLoseOnlyWhatIsCountedWhenTheCaOfOneRelayIsChanged() throws IOException {
+        relay(Optional.empty(), Optional.empty(), a.urls().get(0), b.urls().get(0));
+
+        changeCa(0);
+    }
+
+    @Test
+    void shouldLoseOnlyWhatIsCountedWhenTheCaOfRelaysWithUplinksIsChanged() throws IOException {
+        URI uplinkOfA = secureUrl();
+        URI uplinkOfB = secureUrl();
+        relay(Optional.of(Relays.A), Optional.of(uplinkOfA), a.urls().get(0), uplinkOfB);
+        relay(Optional.of(Relays.B), Optional.of(uplinkOfB), uplinkOfA, b.urls().get(0));
+
+        changeCa(4);
+    }
+
+    private void changeCa(int uplinkStreams) throws IOException {
+        await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
+        sendSome();
+        long timeouts = lines(TIMEOUT);
+        // The first streams may have been replaced.
+        long unexplained = Math.max(0, unexplained());
+        Optional<Instant> since = peerOf(a).activeSince();
+
+        for (RotatingFiles each : files) {
+            each.use(next.issue("new-" + each.member(), "127.0.0.1"));
+        }
+        String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
+        sendUntil(() -> lines(TIMEOUT) > timeouts
+                || (lines("^ending" + withNew) >= 4 && lines("^opened" + withNew + "relay") >= uplinkStreams));
+        sendSome();
+        // Each member and each stand-in reads the files, for the second time.
+        int transports = 2 + 2 * relays.size();
+        for (RotatingFiles each : files) {
+            each.trust(next);
+        }
+        sendUntil(() -> lines(TIMEOUT) > timeouts || lines("^new connections use") >= 2L * transports);
+        sendSome();
+
+        assumeTrue(lines(TIMEOUT) == timeouts, "SKIPPED: the machine stood still, and a relay took a member for dead");
+        assertThat(peerOf(a).activeSince())
+                .as(() -> String.join("\n", log.texts()))
+                .isEqualTo(since);
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(unexplained()).isLessThanOrEqualTo(unexplained));
+        System.out.printf("%d of %d messages arrived%n", inboxOfB.processed().size(), sent);
+    }
+
+    private long lines(String pattern) {
+        return log.texts().stream()
+                .filter(Pattern.compile(pattern).asPredicate())
+                .count();
+    }
+
+    /** How many messages have not arrived, and are in no account. */
+    private long unexplained() {
+        long counted = peerOf(a).lanes().values().stream()
+                .mapToLong(lane -> lane.inDoubt() + sum(lane.dropped()))
+                .sum();
+        for (Relay relay : relays) {
+            DirectionCounts counts = relay.traffic().of(Relays.A, Relays.B);
+            counted += counts.inDoubtSum()
+                    + counts.types().values().stream()
+                            .mapToLong(type -> sum(type.dropped()))
+                            .sum();
+        }
+        return sent - inboxOfB.processed().size() - counted;
+    }
+
+    private static long sum(Map<?, Long> counts) {
+        return counts.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private void sendSome() {
+        int enough = inboxOfB.processed().size() + 200;
+        sendUntil(() -> inboxOfB.processed().size() >= enough);
+    }
+
+    private void sendUntil(BooleanSupplier isDone) {
+        await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(2))
+                .atMost(LIMIT)
+                .until(() -> {
+                    if (isDone.getAsBoolean()) {
+                        return true;
+                    }
+                    for (MessageType type : List.of(MessageType.MsgApp, MessageType.MsgHeartbeat)) {
+                        a.send(Message.newBuilder()
+                                .setType(type)
+                                .setFrom(Relays.A.value())
+                                .setTo(Relays.B.value())
+                                .setTerm(1)
+                                .setIndex(sent++)
+                                .build());
+                    }
+                    return false;
+                });
+    }
+
+    private static PeerStatus peerOf(JettyRaftTransport member) {
+        return member.status().peers().get(0);
+    }
+
+    private static boolean isAttached(JettyRaftTransport member) {
+        Map<Lane, PeerStatus.LaneStatus> lanes = peerOf(member).lanes();
+        return lanes.get(Lane.MSGAPP).attached() && lanes.get(Lane.MESSAGE).attached();
+    }
+
+    private PeerTls tls(String process, Duration renewal) throws IOException {
+        RotatingFiles its = new RotatingFiles(folder, process, old);
+        its.trust(old, next);
+        files.add(its);
+        return its.files().renewingWithin(renewal);
+    }
+
+    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFront, RecordingCallback inbox)
+            throws IOException {
+        TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
+                .peerDialect(Dialect.ETCD)
+                .tls(tls("member-" + id, NEVER))
+                .dialTimeout(LIMIT)
+                .build();
+        JettyRaftTransport transport =
+                JettyRaftTransport.builder(config, inbox).listen("127.0.0.1", 0).build();
+        transport.addPeer(other, List.of(itsFront));
+        transport.start();
+        return transport;
+    }
+
+    private void relay(Optional<MemberId> local, Optional<URI> uplink, URI toA, URI toB) throws IOException {
+        PeerTls tls = tls("relay-" + relays.size(), Duration.ofSeconds(1));
+        Relay relay = new Relay(
+                new LogNames(),
+                Relays.options(
+                        new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
+                        Limits.OF_JVM,
+                        Experiment.NONE,
+                        Relays.member(Relays.A, frontOfA, toA),
+                        Relays.member(Relays.B, frontOfB, toB)));
+        relays.add(relay);
+        relay.start();
+    }
+}

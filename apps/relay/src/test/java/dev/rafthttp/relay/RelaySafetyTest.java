@@ -1,0 +1,107 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.Relays;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.fixture.MetricsPage;
+import dev.rafthttp.admin.safety.SafetyWatch;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** {@code --check-safety} of a relay, whose members break a promise of Raft. */
+class RelaySafetyTest {
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    private static RelayOptions options(Experiment experiment) {
+        return Relays.options(
+                Limits.OF_JVM, experiment, Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
+    }
+
+    private HttpResponse<String> ask(String method, RelayOptions options, String path)
+            throws IOException, InterruptedException {
+        return http.send(
+                HttpRequest.newBuilder(options.listenNode().resolve(path))
+                        .header("Last-Event-ID", "0000000000000000-0-0")
+                        .method(method, BodyPublishers.noBody())
+                        .build(),
+                BodyHandlers.ofString());
+    }
+
+    private static Message heartbeat(long from, long to) {
+        return Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setFrom(from)
+                .setTo(to)
+                .setTerm(7)
+                .build();
+    }
+
+    private JsonObject safety(RelayOptions options) throws IOException, InterruptedException {
+        return JsonParser.parseString(ask("GET", options, "/v1/safety").body()).getAsJsonObject();
+    }
+
+    @Test
+    void shouldTellOfAViolationEverywhereWhenATermHasTwoLeaders() throws Exception {
+        RelayOptions options = options(new Experiment(true, true));
+        try (Relay relay = new Relay(new LogNames(), options);
+                LogLines log = LogLines.of(SafetyWatch.class)) {
+            relay.start();
+            relay.traffic().tap().saw(heartbeat(0xa, 0xc));
+            assertThat(safety(options).get("count").getAsLong()).isZero();
+
+            relay.traffic().tap().saw(heartbeat(0xb, 0xc));
+
+            JsonObject safety = safety(options);
+            assertThat(safety.get("messages").getAsLong()).isEqualTo(2);
+            assertThat(safety.get("count").getAsLong()).isEqualTo(1);
+            JsonObject violation = safety.getAsJsonArray("violations").get(0).getAsJsonObject();
+            assertThat(violation.get("property").getAsString()).isEqualTo("election-safety");
+            assertThat(violation.getAsJsonObject("first").get("from").getAsString())
+                    .isEqualTo("a");
+            assertThat(violation.getAsJsonObject("second").get("from").getAsString())
+                    .isEqualTo("b");
+            assertThat(log.texts())
+                    .singleElement()
+                    .asString()
+                    .contains("election-safety is violated: term 7 has two leaders, a and b; first: MsgHeartbeat");
+            String metrics = ask("GET", options, "/metrics").body();
+            assertThat(metrics).contains("rafthttp_safety_violations_total{property=\"election-safety\"} 1.0");
+            Map<String, String> exported = MetricsPage.rows(metrics);
+            exported.keySet().removeIf(name -> !name.startsWith("rafthttp_safety_"));
+            assertThat(exported).isEqualTo(MetricsPage.section("Raft's safety"));
+
+            assertThat(ask("DELETE", options, "/v1/safety").statusCode()).isEqualTo(204);
+            assertThat(safety(options).get("count").getAsLong()).isZero();
+        }
+    }
+
+    @Test
+    void shouldNameTheOptionWhenNothingIsChecked() throws Exception {
+        RelayOptions options = options(Experiment.NONE);
+        try (Relay relay = new Relay(new LogNames(), options)) {
+            relay.start();
+
+            for (String method : new String[] {"GET", "DELETE"}) {
+                HttpResponse<String> answer = ask(method, options, "/v1/safety");
+                assertThat(answer.statusCode()).isEqualTo(403);
+                assertThat(answer.body()).contains("--check-safety");
+            }
+            assertThat(ask("GET", options, "/metrics").body()).doesNotContain("rafthttp_safety_");
+        }
+    }
+}

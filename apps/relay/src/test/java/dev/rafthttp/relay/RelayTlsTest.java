@@ -1,0 +1,231 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.Relays;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.Lane;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A relay between two members of etcd's dialect, where everybody asks everybody for a certificate. */
+class RelayTlsTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private final TestCa ca = new TestCa("ca");
+    private final URI frontOfA = secureUrl();
+    private final URI frontOfB = secureUrl();
+    private final RecordingCallback inboxOfB = new RecordingCallback();
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.server.connector.RefusedHandshakes");
+
+    @TempDir
+    private Path folder;
+
+    private final URI node = Relays.freeUrl();
+    private Relay relay;
+    private JettyRaftTransport a;
+    private JettyRaftTransport b;
+
+    private static URI secureUrl() {
+        return URI.create("https://" + Relays.freeUrl().getAuthority());
+    }
+
+    @BeforeEach
+    void start() {
+        a = member(Relays.A, frontOfA, Relays.B, frontOfB, new RecordingCallback());
+        b = member(Relays.B, frontOfB, Relays.A, frontOfA, inboxOfB);
+        relay = new Relay(
+                new LogNames(),
+                new RelayOptions(
+                        new Topology(
+                                Relays.CLUSTER,
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.of(ca.mutual(folder, "relay", "127.0.0.1"))),
+                        List.of(
+                                Relays.member(Relays.A, frontOfA, a.urls().get(0)),
+                                Relays.member(Relays.B, frontOfB, b.urls().get(0))),
+                        node,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Duration.ofSeconds(2),
+                        folder.resolve("state"),
+                        Limits.OF_JVM,
+                        Experiment.NONE,
+                        Optional.empty()));
+        relay.start();
+    }
+
+    private JettyRaftTransport member(MemberId id, URI front, MemberId other, URI itsFront, RecordingCallback inbox) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(
+                        TransportConfig.builder(id, Relays.CLUSTER)
+                                .peerUrls(List.of(front))
+                                .peerDialect(Dialect.ETCD)
+                                .tls(ca.mutual(folder, "member-" + id, "127.0.0.1"))
+                                .dialTimeout(Duration.ofSeconds(10))
+                                .build(),
+                        inbox)
+                .listen("127.0.0.1", 0)
+                .build();
+        transport.addPeer(other, List.of(itsFront));
+        transport.start();
+        return transport;
+    }
+
+    @AfterEach
+    void close() {
+        relay.close();
+        a.close();
+        b.close();
+        handshakes.close();
+    }
+
+    private static Message message(MessageType type) {
+        return Message.newBuilder()
+                .setType(type)
+                .setFrom(Relays.A.value())
+                .setTo(Relays.B.value())
+                .setTerm(1)
+                .build();
+    }
+
+    private HttpResponse<String> ask(URI url, PeerTls certificate) throws Exception {
+        HttpClient http = HttpClient.newBuilder()
+                .sslContext(TlsMaterial.load(certificate).newContext())
+                .build();
+        return http.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString());
+    }
+
+    @Test
+    void shouldCarryStreamsPostsAndOtherRequestsWhenAllSpeakTls() throws Exception {
+        await().atMost(LIMIT)
+                .until(() -> a.status().peers().get(0).lanes().get(Lane.MESSAGE).attached()
+                        && a.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
+
+        // Again and again, as Raft does: a stream of etcd's dialect may have been replaced meanwhile.
+        await().atMost(LIMIT).untilAsserted(() -> {
+            a.send(message(MessageType.MsgHeartbeat));
+            a.send(message(MessageType.MsgApp));
+            a.send(message(MessageType.MsgSnap));
+            assertThat(inboxOfB.processed())
+                    .extracting(Message::getType)
+                    .contains(MessageType.MsgHeartbeat, MessageType.MsgApp, MessageType.MsgSnap);
+        });
+        assertThat(ask(frontOfB.resolve("/raft/probing"), ca.mutual(folder, "client", "127.0.0.1"))
+                        .statusCode())
+                .isEqualTo(200);
+        assertThat(relay.traffic().of(Relays.A, Relays.B).types()).containsKey(MessageType.MsgSnap);
+    }
+
+    @Test
+    void shouldRefuseAClientWhenItShowsNoCertificateOfTheCa() {
+        PeerTls stranger = new TestCa("other").mutual(folder, "stranger", "127.0.0.1");
+        PeerTls trusting = PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("relay-ca.pem"));
+
+        assertThatThrownBy(() -> ask(frontOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
+
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(handshakes.warnings())
+                        .anySatisfy(line -> assertThat(line).contains("it presents no certificate of the trusted CA")));
+    }
+
+    @Test
+    void shouldRefuseAPostWhenItsSenderHasTheCertificateOfAnotherMember() throws Exception {
+        PeerTls other = ca.mutual(folder, "other", "192.0.2.9");
+        HttpClient http = HttpClient.newBuilder()
+                .sslContext(TlsMaterial.load(other).newContext())
+                .build();
+        for (String path : List.of("/raft", "/raft/snapshot")) {
+            HttpRequest post = HttpRequest.newBuilder(frontOfB.resolve(path))
+                    .header("X-Server-From", Relays.A.toString())
+                    .POST(BodyPublishers.ofByteArray(
+                            message(MessageType.MsgHeartbeat).toByteArray()))
+                    .build();
+
+            HttpResponse<String> answer = http.send(post, BodyHandlers.ofString());
+
+            assertThat(answer.statusCode()).isEqualTo(412);
+            assertThat(answer.body()).startsWith("certificate of another member (the certificate of \"CN=other\"");
+        }
+        assertThat(inboxOfB.processed()).isEmpty();
+        assertThat(impersonatedAtB()).isEqualTo(2);
+    }
+
+    /** How many requests came to the front of b in the name of a, without its certificate. */
+    private long impersonatedAtB() throws Exception {
+        String status = HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(node.resolve("/v1/status")).build(), BodyHandlers.ofString())
+                .body();
+        JsonObject standIn = JsonParser.parseString(status)
+                .getAsJsonObject()
+                .getAsJsonArray("standIns")
+                .get(1)
+                .getAsJsonObject();
+        return standIn.getAsJsonArray("peers")
+                .get(0)
+                .getAsJsonObject()
+                .get("impersonated")
+                .getAsLong();
+    }
+
+    /** The first front's connector must not take the TLS of the others with it. */
+    @Test
+    void shouldSpeakTlsAtTheNewFrontWhenAMemberMoves() throws Exception {
+        URI moved = secureUrl();
+        PeerTls client = ca.mutual(folder, "client", "127.0.0.1");
+
+        relay.membership().put(Relays.member(Relays.B, moved, b.urls().get(0)));
+
+        assertThat(ask(moved.resolve("/raft/probing"), client).statusCode()).isEqualTo(200);
+        assertThatThrownBy(() -> ask(frontOfB.resolve("/raft/probing"), client)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void shouldSayWhichUrlIsWrongWhenAMemberIsPutWithoutTls() {
+        Topology topology = new Topology(
+                Relays.CLUSTER,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(ca.mutual(folder, "relay", "127.0.0.1")));
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> MemberDocument.parse(
+                        Relays.C,
+                        JsonParser.parseString("{\"name\":\"c\",\"front\":\"https://x:1\",\"target\":\"http://x:2\"}")
+                                .getAsJsonObject(),
+                        topology))
+                .withMessage("target \"http://x:2\": expected https://HOST:PORT; its scheme is not https");
+    }
+}

@@ -1,0 +1,95 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.RawConnection;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.admin.config.LogNames;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Member b asks for the stream of member a, over sockets: each of the two sees the other one's own words. */
+class RelayedStreamTest {
+    private final ScriptedOrigin a = new ScriptedOrigin();
+    private final URI front = Relays.freeUrl();
+    private final Relay relay = new Relay(
+            new LogNames(),
+            Relays.options(
+                    Relays.member(Relays.A, front, a.url()),
+                    Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
+
+    @BeforeEach
+    void start() {
+        relay.start();
+    }
+
+    @AfterEach
+    void close() {
+        relay.close();
+        a.close();
+    }
+
+    private RawConnection ask(String version) {
+        return RawConnection.to(front)
+                .send("GET /raft/stream/message/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: " + version
+                        + "\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a\n\n");
+    }
+
+    @Test
+    void shouldTellEachMemberTheVersionOfTheOtherWhenAStreamIsOpened() {
+        try (RawConnection b = ask("3.5.30");
+                RawConnection answering = a.accept()) {
+            assertThat(answering.head()).contains("X-Server-From: b\n", "X-Server-Version: 3.5.30\n");
+            answering.send("HTTP/1.1 200 OK\nX-Server-Version: 3.4.23\nTransfer-Encoding: chunked\n\n");
+
+            assertThat(b.head()).startsWith("HTTP/1.1 200 OK\n").contains("X-Server-Version: 3.4.23\n");
+        }
+    }
+
+    @Test
+    void shouldTellTheNewVersionWhenTheMemberHasBeenUpgraded() {
+        for (String version : new String[] {"3.5.30", "3.6.16"}) {
+            try (RawConnection b = ask(version);
+                    RawConnection answering = a.accept()) {
+                assertThat(answering.head()).contains("X-Server-Version: " + version + "\n");
+                // Otherwise the relay may ask again on this connection, which ends here.
+                answering.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n");
+                b.head();
+            }
+        }
+    }
+
+    @Test
+    void shouldPassTheRefusalOnWordForWordWhenTheMemberRefuses() {
+        String body = "error sender not found\n";
+        try (RawConnection b = ask("3.6.16");
+                RawConnection answering = a.accept()) {
+            answering.head();
+            answering
+                    .send("HTTP/1.1 404 Not Found\nContent-Type: text/plain; charset=utf-8\nX-Twice: 1\nX-Twice: 2\n"
+                            + "X-Etcd-Cluster-Id: cafe\nX-Server-Version: 3.7.3\nDate: then\nConnection: close\nContent-Length: "
+                            + body.length() + "\n\n")
+                    .send(body.getBytes(StandardCharsets.US_ASCII));
+
+            String head = b.head();
+            assertThat(head).startsWith("HTTP/1.1 404 Not Found\n");
+            assertThat(head.toLowerCase(Locale.ROOT).lines().skip(1))
+                    .containsExactlyInAnyOrder(
+                            // Servlets write it without the blank.
+                            "content-type: text/plain;charset=utf-8",
+                            "x-twice: 1",
+                            "x-twice: 2",
+                            "x-etcd-cluster-id: cafe",
+                            "x-server-version: 3.7.3",
+                            "date: then",
+                            "content-length: " + body.length(),
+                            "");
+            assertThat(b.text(body.length())).isEqualTo(body);
+        }
+    }
+}

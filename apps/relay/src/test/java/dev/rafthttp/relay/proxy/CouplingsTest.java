@@ -1,0 +1,191 @@
+package dev.rafthttp.relay.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.StreamType;
+import dev.rafthttp.coupling.StreamControl;
+import dev.rafthttp.coupling.StreamCoupler;
+import dev.rafthttp.coupling.StreamCoupler.Direction;
+import dev.rafthttp.coupling.StreamCoupler.StreamRequest;
+import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.relay.fixture.Relays;
+import java.net.URI;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Which couplings there are, beside member a: the relay dials the uplink to b, and waits for b's. */
+class CouplingsTest {
+    private static final Topology BESIDE_A = new Topology(
+            Relays.CLUSTER, Optional.of(Relays.A), Optional.of(URI.create("http://10.0.0.1:2480")), Optional.empty());
+    private static final PeerUnreachableException REMOVED = new PeerUnreachableException("peer b has been removed");
+
+    private static final ServerVersion OLD = ServerVersion.parse("3.5.30");
+    private static final ServerVersion NEW = ServerVersion.parse("3.6.16");
+
+    private final List<String> dials = new ArrayList<>();
+    private final List<String> closed = new ArrayList<>();
+    private final List<String> refusals = new ArrayList<>();
+    private final Queue<Runnable> timers = new ArrayDeque<>();
+    private final Couplings couplings = new Couplings(
+            BESIDE_A,
+            id -> Optional.of(new Streams(id)),
+            (pause, task) -> timers.add(task),
+            new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}));
+    private final StreamCoupler ofA = couplings.of(Relays.A);
+
+    /** The streams of a stand-in that has no peer any more. */
+    private final class Streams implements StreamControl {
+        private final MemberId standsFor;
+
+        Streams(MemberId standsFor) {
+            this.standsFor = standsFor;
+        }
+
+        @Override
+        public void dial(MemberId peer, StreamType lane) {
+            dials.add(standsFor + " to " + peer + " " + lane);
+            couplings.of(standsFor).refused(peer, lane, REMOVED);
+        }
+
+        @Override
+        public boolean offer(Message message) {
+            return false;
+        }
+
+        @Override
+        public CompletionStage<Void> sendWhenRoom(Message message) {
+            throw new AssertionError("nothing is sent");
+        }
+
+        @Override
+        public void close(MemberId peer, StreamType lane, Direction direction, Throwable cause) {
+            if (direction == Direction.OUTBOUND) {
+                closed.add(standsFor + " to " + peer + " " + lane);
+            }
+        }
+    }
+
+    /** Lets time pass until nothing is to happen any more, or something happens for ever. */
+    private void passTime() {
+        for (int i = 0; i < 100 && !timers.isEmpty(); i++) {
+            timers.remove().run();
+        }
+    }
+
+    private enum LateEvent {
+        REFUSED {
+            @Override
+            void tell(StreamCoupler coupler) {
+                coupler.refused(Relays.B, StreamType.MESSAGE, REMOVED);
+            }
+        },
+        CLOSED {
+            @Override
+            void tell(StreamCoupler coupler) {
+                coupler.closed(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
+            }
+        },
+        OPENED {
+            @Override
+            void tell(StreamCoupler coupler) {
+                coupler.opened(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND);
+                coupler.closed(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
+            }
+        };
+
+        abstract void tell(StreamCoupler coupler);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldDialNothingMoreWhenTheMemberIsForgottenWhileItIsDialled(LateEvent event) {
+        couplings.met(Relays.A, Relays.B);
+        couplings.forget(Relays.B);
+        dials.clear();
+
+        event.tell(ofA);
+        passTime();
+
+        assertThat(dials).isEmpty();
+        assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void shouldNotLetAnUplinkBeReadBeforeTheLocalMembersStreamIsAttached() {
+        StreamCoupler ofB = couplings.of(Relays.B);
+        StreamCoupler.StreamRequest request = new StreamCoupler.StreamRequest() {
+            @Override
+            public void accept() {}
+
+            @Override
+            public void refuse(RaftTransportException cause) {
+                throw cause;
+            }
+        };
+        ofB.requested(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);
+        ofA.requested(Relays.B, StreamType.MSGAPP, Direction.INBOUND, request);
+        ofA.opened(Relays.B, StreamType.MSGAPP, Direction.INBOUND);
+
+        CompletionStage<Void> readable = ofA.whenReadable(Relays.B, StreamType.MSGAPP);
+        assertThat(readable).isNotDone();
+
+        ofB.opened(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND);
+        assertThat(readable).isCompleted();
+    }
+
+    @Test
+    void shouldDialAgainAndAgainWhenTheMemberIsOnlyAway() {
+        couplings.met(Relays.A, Relays.B);
+        dials.clear();
+
+        passTime();
+
+        assertThat(dials).hasSize(100).contains("a to b MSGAPP", "a to b MESSAGE");
+    }
+
+    @Test
+    void shouldTellTheOtherRelayWhenTheMemberAnnouncesAnotherVersion() {
+        couplings.met(Relays.A, Relays.B);
+        assertThat(ofA.announcedVersion()).contains(Couplings.UNTOLD);
+
+        couplings.of(Relays.B).versionAnnounced(Relays.A, OLD);
+        assertThat(ofA.announcedVersion()).contains(OLD);
+        closed.clear();
+        couplings.of(Relays.B).versionAnnounced(Relays.A, OLD);
+        assertThat(closed).isEmpty();
+
+        couplings.of(Relays.B).versionAnnounced(Relays.A, NEW);
+        assertThat(ofA.announcedVersion()).contains(NEW);
+        assertThat(closed).containsExactlyInAnyOrder("a to b MSGAPP", "a to b MESSAGE");
+    }
+
+    @Test
+    void shouldAnswerARequestThatComesBeforeTheMeeting() {
+        couplings.of(Relays.B).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
+            @Override
+            public void accept() {
+                throw new AssertionError("nothing offers the messages");
+            }
+
+            @Override
+            public void refuse(RaftTransportException cause) {
+                refusals.add(cause.getMessage());
+            }
+        });
+        couplings.forget(Relays.A);
+
+        assertThat(refusals).singleElement().asString().contains("has been removed");
+    }
+}

@@ -1,0 +1,102 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.metrics.PeerMetrics;
+import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.messages.NodeEvents;
+import dev.rafthttp.sidecar.peers.RemovedMembers;
+import dev.rafthttp.admin.tap.Tap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
+
+/**
+ * Stands for the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
+ * thread.
+ */
+public final class NodeCallback implements RaftCallback {
+    private final BiFunction<Message, MemberId, CompletionStage<Void>> node;
+    private final RemovedMembers removed;
+    private final NodeEvents events;
+    private final Tap tap;
+    private final LongAdder errors;
+
+    /**
+     * @param node takes each message, with the peer that sent it
+     * @param tap gets a copy of each message
+     * @param errors counts the exchanges with peers that an error of the JVM has ended
+     */
+    public NodeCallback(
+            BiFunction<Message, MemberId, CompletionStage<Void>> node,
+            RemovedMembers removed,
+            NodeEvents events,
+            Tap tap,
+            LongAdder errors) {
+        this.node = node;
+        this.removed = removed;
+        this.events = events;
+        this.tap = tap;
+        this.errors = errors;
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message) {
+        return process(message, new MemberId(message.getFrom()));
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message, MemberId sender) {
+        tap.saw(message);
+        return node.apply(message, sender);
+    }
+
+    @Override
+    public boolean isIdRemoved(MemberId id) {
+        return removed.contains(id);
+    }
+
+    @Override
+    public void reportUnreachable(MemberId id) {
+        events.unreachable(id);
+    }
+
+    @Override
+    public void reportSlow(MemberId id, LinkStatus link) {
+        events.slow(id, link);
+    }
+
+    @Override
+    public void reportSnapshot(MemberId id, SnapshotStatus status) {
+        events.snapshot(id, status);
+    }
+
+    @Override
+    public void reportRemoved(RemovedMemberException cause) {
+        events.removed(cause);
+    }
+
+    /** The metrics through which the transport reports which peers are active, and that an error has ended an exchange. */
+    public TransportMetrics metrics() {
+        return new TransportMetrics() {
+            @Override
+            public PeerMetrics forPeer(MemberId peer) {
+                return new PeerMetrics() {
+                    @Override
+                    public void active(boolean active) {
+                        events.active(peer, active);
+                    }
+                };
+            }
+
+            @Override
+            public void exchangeFailed() {
+                errors.increment();
+            }
+        };
+    }
+}

@@ -1,0 +1,293 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.events.EventsApi;
+import dev.rafthttp.sidecar.messages.NodeEvents;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.sidecar.messages.NodeFaults;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.ReaderLimit;
+import dev.rafthttp.sidecar.messages.CallbackPoster;
+import dev.rafthttp.sidecar.messages.NodeInbox;
+import dev.rafthttp.sidecar.messages.NodeLink;
+import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.sidecar.messages.Readers;
+import dev.rafthttp.admin.metrics.History;
+import dev.rafthttp.admin.metrics.HistoryApi;
+import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.sidecar.peers.Peers;
+import dev.rafthttp.sidecar.peers.PeersApi;
+import dev.rafthttp.sidecar.peers.RemovedMembers;
+import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.sidecar.snapshots.ReceivedDatabases;
+import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
+import dev.rafthttp.sidecar.status.NodeMetrics;
+import dev.rafthttp.sidecar.status.NodeStatus;
+import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.store.FileSnapshotStore;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.eclipse.jetty.server.Handler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A running sidecar, between a transport and the node. Started once, by one thread, which also closes it. */
+public final class Sidecar implements Service {
+    private static final Logger LOG = LoggerFactory.getLogger(Sidecar.class);
+
+    /** The metrics whose history the page shows. */
+    private static final Set<String> SHOWN = Set.of(
+            "rafthttp_sent_messages",
+            "rafthttp_received_messages",
+            "rafthttp_dropped_messages",
+            "rafthttp_queued_messages",
+            "rafthttp_round_trip_seconds");
+
+    private final SidecarOptions options;
+    private final Folders folders;
+    private final NodeInbox inbox;
+    private final Optional<FaultInjector> faults;
+    private final RemovedMembers removed = new RemovedMembers();
+    private final SafetyWatch safety;
+    private final Tap tap;
+    private final PrometheusMetrics metrics = new PrometheusMetrics();
+    private final EventsApi events;
+    private final ReceivedDatabases databases;
+    private final Peers peers;
+    private final JettyRaftTransport transport;
+    private final Outgoing outgoing;
+    private final NodeLink link;
+    private final History history;
+    private final ApiServer api;
+    private final Drain drain;
+
+    /**
+     * @throws dev.rafthttp.admin.state.StateFileException if there is a file of peers that cannot be read
+     * @throws CannotRunException if another process uses a folder, or it cannot be created or written
+     */
+    public Sidecar(SidecarOptions options) {
+        this(options, UnaryOperator.identity());
+    }
+
+    /**
+     * As above, with a handler that sees the node's requests.
+     *
+     * @param around makes the handler, which passes the requests on to the given one
+     */
+    public Sidecar(SidecarOptions options, UnaryOperator<Handler> around) {
+        this.options = options;
+        inbox = new NodeInbox(options.limits().heap().queueBytes());
+        folders = new Folders("the sidecar of member " + options.member());
+        EventLog log = new EventLog();
+        safety = new SafetyWatch(options.experiment(), false, log);
+        tap = new Tap(safety::saw);
+        NodeEvents told = new NodeEvents(log, options.member(), options.names());
+        events = new EventsApi(log);
+        LongAdder errors = new LongAdder();
+        faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
+        Optional<NodeFaults> nodeFaults = faults.map(NodeFaults::new);
+        NodeCallback node = new NodeCallback(
+                nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put), removed, told, tap, errors);
+        databases = new ReceivedDatabases(
+                orReleased(() -> new FileSnapshotStore(
+                        folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
+                        options.limits().snapshotBytes())),
+                node);
+        TransportConfig config = orReleased(() -> config(options));
+        transport = orReleased(() -> transport(config, node));
+        peers = orReleased(() -> new Peers(
+                transport,
+                options.member(),
+                options.cluster(),
+                options.dialect(),
+                removed,
+                options.peers(),
+                folders.take(Folders.STATE_DIR, options.stateDir()),
+                options.limits().peers()));
+        outgoing = new Outgoing(
+                options.member(),
+                peers,
+                nodeFaults.map(made -> made.before(transport.streams())).orElse(transport.streams()),
+                told,
+                tap,
+                options.limits().heap().receiveBytes());
+        link = options.callback()
+                .<NodeLink>map(url -> new CallbackPoster(url, options.token(), options.callbackCa(), inbox))
+                .orElseGet(() -> new Readers(inbox));
+        SnapshotsApi snapshots = new SnapshotsApi(transport, outgoing, told, databases);
+        drain = new Drain(transport, inbox, link, snapshots);
+        MetricsApi metricsApi = new MetricsApi(
+                metrics,
+                safety.metrics(NodeMetrics.of(
+                        inbox,
+                        link,
+                        outgoing,
+                        transport::refusedConnections,
+                        transport::refusedRequests,
+                        errors::sum)));
+        history = metricsApi.history(SHOWN);
+        Handler handler = new NodeApi(
+                outgoing,
+                link,
+                new PeersApi(peers, options.dialect()),
+                new NodeStatus(
+                        transport,
+                        inbox,
+                        link,
+                        outgoing,
+                        log,
+                        options.names(),
+                        transport::refusedConnections,
+                        transport::refusedRequests,
+                        errors::sum),
+                events,
+                snapshots,
+                tap,
+                safety,
+                new FaultsApi(faults, options.names()::named),
+                metricsApi,
+                Json.version(config));
+        api = new ApiServer(
+                options.listenNode(),
+                options.token(),
+                options.nodeTls(),
+                around.apply(new ReaderLimit(
+                        options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH)),
+                options.limits().apiConnections(),
+                errors::increment);
+    }
+
+    private static TransportConfig config(SidecarOptions options) {
+        TransportConfig.Builder config = TransportConfig.builder(options.member(), options.cluster())
+                .peerUrls(options.advertised())
+                .peerDialect(options.dialect())
+                .serverVersion(options.version())
+                .limits(options.limits().heap())
+                .access(options.limits().access())
+                .slowDelay(options.limits().slowDelay())
+                .closeTimeout(options.grace());
+        options.tls().ifPresent(config::tls);
+        return config.build();
+    }
+
+    private JettyRaftTransport transport(TransportConfig config, NodeCallback node) {
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(config, node)
+                .metrics(metrics.of(options.member()).and(node.metrics()))
+                .snapshotReceiver(databases)
+                .receiveBytes(options.limits().heap().receiveBytes());
+        for (URI url : options.listenPeers()) {
+            UrlHost host = UrlHost.of(url);
+            builder.listen(host.name(), host.port());
+        }
+        return builder.build();
+    }
+
+    /**
+     * Binds all ports before it dials a peer. If another process has one of them, it is most often another sidecar of
+     * this member, and a dial would replace the streams of that sidecar.
+     *
+     * @throws CannotRunException if a URL cannot be bound
+     */
+    @Override
+    public void start() {
+        api.bind();
+        orCannotRun(() -> {
+            transport.start();
+            return transport;
+        });
+        link.start();
+        history.start();
+        api.start();
+        LOG.info(
+                "sidecar of member {} in cluster {}, peers {}, for its node at {}",
+                options.names().shown(options.member()),
+                options.cluster(),
+                peers.all().stream()
+                        .map(peer -> options.names().shown(peer.id()))
+                        .toList(),
+                options.listenNode());
+    }
+
+    /** Releases the folders if the sidecar cannot run. */
+    private <T> T orReleased(Supplier<T> step) {
+        try {
+            return orCannotRun(step);
+        } catch (RuntimeException e) {
+            folders.close();
+            throw e;
+        }
+    }
+
+    private static <T> T orCannotRun(Supplier<T> step) {
+        try {
+            return step.get();
+        } catch (UncheckedIOException e) {
+            throw new CannotRunException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    @Override
+    public Duration grace() {
+        return options.grace();
+    }
+
+    NodeInbox inbox() {
+        return inbox;
+    }
+
+    /** How many messages have been handed to the node. */
+    public long handedOver() {
+        return inbox.status().taken();
+    }
+
+    /**
+     * Waits until messages and snapshots in progress have arrived, but not longer than the grace; then closes
+     * everything.
+     */
+    @Override
+    public void close() {
+        outgoing.close();
+        drain.await(options.grace());
+        end();
+    }
+
+    /** Closes everything as if the process had been killed: the node is not told what becomes of its messages. */
+    public void kill() {
+        // First, because the end of the transport causes events.
+        api.close();
+        end();
+    }
+
+    private void end() {
+        inbox.close();
+        link.close();
+        // Before the transport, whose end would otherwise cause an event for every peer.
+        events.close();
+        faults.ifPresent(FaultInjector::close);
+        transport.close();
+        tap.close();
+        history.close();
+        api.close();
+        folders.close();
+    }
+
+    @Override
+    public String toString() {
+        return "sidecar of member " + options.member() + ", " + transport + ", " + link;
+    }
+}

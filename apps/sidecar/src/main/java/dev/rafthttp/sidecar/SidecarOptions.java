@@ -1,0 +1,87 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.sidecar.messages.MemberNames;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TrustedCa;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The options of a sidecar, validated.
+ *
+ * @param member the ID of this member
+ * @param names the names that people give to members, including this one
+ * @param advertised the URLs that this member tells its peers to use
+ * @param listenPeers the URLs that it listens on for peers
+ * @param peers all other members
+ * @param tls TLS between members; empty if it is not used
+ * @param dialect the dialect of peers that are added without one
+ * @param version the etcd version that this member announces
+ * @param listenNode the URL that the node uses to reach the sidecar
+ * @param token the token that the node must send; empty if it needs none
+ * @param nodeTls TLS with the node; empty if it is not used
+ * @param callback the URL to which received messages are posted; empty if the node reads them
+ * @param callbackCa the CA that must have issued the certificate of an https callback; empty for the CAs that the JVM
+ *     trusts
+ * @param snapshotDir the folder for received databases
+ * @param stateDir the folder for peers that were changed at run time
+ * @param grace how long the sidecar may take to stop
+ * @param limits what messages and senders may take
+ * @param experiment what the sidecar does for experiments
+ */
+public record SidecarOptions(
+        MemberId member,
+        ClusterId cluster,
+        MemberNames names,
+        List<URI> advertised,
+        List<URI> listenPeers,
+        List<NodePeer> peers,
+        Optional<PeerTls> tls,
+        Dialect dialect,
+        ServerVersion version,
+        URI listenNode,
+        Optional<TokenFile> token,
+        Optional<PeerTls> nodeTls,
+        Optional<URI> callback,
+        Optional<TrustedCa> callbackCa,
+        Path snapshotDir,
+        Path stateDir,
+        Duration grace,
+        Limits limits,
+        Experiment experiment) {
+
+    /** The same options, except for the folders, which are in the given one, and the time to stop. */
+    public SidecarOptions in(Path folder, Duration otherGrace) {
+        return new SidecarOptions(
+                member,
+                cluster,
+                names,
+                advertised,
+                listenPeers,
+                peers,
+                tls,
+                dialect,
+                version,
+                listenNode,
+                token,
+                nodeTls,
+                callback,
+                callbackCa,
+                folder.resolve("snapshots"),
+                folder.resolve("state"),
+                otherGrace,
+                limits,
+                experiment);
+    }
+}

@@ -1,5 +1,0 @@
-/** Events: what the API tells besides messages and status. */
-@NullMarked
-package dev.rafthttp.sidecar.events;
-
-import org.jspecify.annotations.NullMarked;

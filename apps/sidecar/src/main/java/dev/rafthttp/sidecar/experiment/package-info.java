@@ -1,5 +1,0 @@
-/** The options for experiments with a cluster. */
-@NullMarked
-package dev.rafthttp.sidecar.experiment;
-
-import org.jspecify.annotations.NullMarked;

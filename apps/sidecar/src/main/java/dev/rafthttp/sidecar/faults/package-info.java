@@ -1,5 +1,0 @@
-/** Faults that a sidecar or relay makes on purpose in the messages that pass. */
-@NullMarked
-package dev.rafthttp.sidecar.faults;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** {@code rafthttp sidecar}: the transport of one Raft node, which may be written in any language. */
-@NullMarked
-package dev.rafthttp.sidecar.member;
-
-import org.jspecify.annotations.NullMarked;

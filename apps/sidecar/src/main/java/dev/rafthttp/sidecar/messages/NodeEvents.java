@@ -1,0 +1,107 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.admin.events.EventLog;
+import com.google.gson.JsonObject;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.member.MemberId;
+import java.util.Locale;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells a sidecar's node what happens, apart from messages. Some events are also logged. Events that Raft depends on
+ * have rooms of their own, because an outage repeats the same event again and again, and must not push them out.
+ *
+ * <p>Called by several of the transport's threads at the same time. No method blocks.
+ */
+public final class NodeEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeEvents.class);
+
+    private static final String SNAPSHOT_PROGRESS = "snapshot-progress";
+    private static final String MESSAGE_DROPPED = "message-dropped";
+
+    private final MemberId member;
+    private final MemberNames names;
+    private final EventLog.Room snapshots;
+    private final EventLog.Room activity;
+    private final EventLog.Room others;
+    private final EventLog.Room outages;
+    private final EventLog.Room progress;
+
+    private record Peer(MemberId peer) {}
+
+    private record Delay(MemberId peer, double score, long delayNanos, long usualNanos, int lostStreams) {}
+
+    private record SnapshotEnd(MemberId peer, String status) {}
+
+    private record Removal(MemberId member, MemberId toldBy, String reason) {}
+
+    /**
+     * @param log receives the events
+     * @param member the node's own ID
+     * @param names used in log lines
+     */
+    public NodeEvents(EventLog log, MemberId member, MemberNames names) {
+        this.member = member;
+        this.names = names;
+        snapshots = log.keepingAll();
+        activity = log.keepingAll();
+        others = log.keepingAll();
+        outages = log.keepingNewest();
+        progress = log.keepingNewest();
+    }
+
+    /** A peer cannot be reached. Called once per outage, and again while messages are lost, at most once per second. */
+    public void unreachable(MemberId peer) {
+        // The transport itself logs why.
+        LOG.debug("peer {} is unreachable", names.shown(peer));
+        outages.add("unreachable", peer.toString(), new Peer(peer));
+    }
+
+    /** The sending of a snapshot to a peer has ended. */
+    public void snapshot(MemberId peer, SnapshotStatus status) {
+        LOG.info("snapshot to peer {}: {}", names.shown(peer), status);
+        snapshots.add("snapshot-status", new SnapshotEnd(peer, status.name().toLowerCase(Locale.ROOT)));
+    }
+
+    /** A peer became reachable, or is no longer reachable. */
+    public void active(MemberId peer, boolean active) {
+        LOG.info("peer {} is {}", names.shown(peer), active ? "active" : "inactive");
+        activity.add(active ? "peer-active" : "peer-inactive", new Peer(peer));
+    }
+
+    /** A peer became slow, or is no longer slow. */
+    public void slow(MemberId peer, LinkStatus link) {
+        activity.add(
+                link.slow() ? "peer-slow" : "peer-well",
+                new Delay(peer, link.score(), link.delayNanos(), link.usualNanos(), link.lostStreams()));
+    }
+
+    /** A peer says that this member has been removed from the cluster. The node must stop. */
+    public void removed(RemovedMemberException cause) {
+        LOG.error(
+                "this member, {}, has been removed from the cluster, and its node must stop. Peer {} says: {}",
+                names.shown(member),
+                names.shown(cause.toldBy()),
+                cause.getMessage());
+        others.announce("member-removed", new Removal(member, cause.toldBy(), String.valueOf(cause.getMessage())));
+    }
+
+    /** A snapshot that the node posted is being sent. */
+    public void snapshotSending(String id, JsonObject data) {
+        progress.add(SNAPSHOT_PROGRESS, id, data);
+    }
+
+    /** The sending of a snapshot that the node posted has ended. */
+    public void snapshotEnded(String id, JsonObject data) {
+        progress.forget(id);
+        snapshots.add(SNAPSHOT_PROGRESS, data);
+    }
+
+    /** Messages of the node were dropped, all for the same reason. */
+    public void messagesDropped(String reason, Object data) {
+        outages.add(MESSAGE_DROPPED, MESSAGE_DROPPED + " " + reason, data);
+    }
+}

@@ -1,5 +1,0 @@
-/** Checks the requests to a front, except streams, and passes them on to the member behind it. */
-@NullMarked
-package dev.rafthttp.sidecar.relay.forwarding;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-package dev.rafthttp.sidecar.relay.traffic;
-
-import dev.rafthttp.member.MemberId;
-
-/** From one member to another. */
-public record Direction(MemberId from, MemberId to) {}

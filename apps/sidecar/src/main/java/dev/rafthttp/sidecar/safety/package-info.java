@@ -1,5 +1,0 @@
-/** Checks Raft's safety properties in the messages that pass a sidecar or relay. */
-@NullMarked
-package dev.rafthttp.sidecar.safety;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,33 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.raftpb.Message;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class DrainTest extends SidecarFixture {
+    /** The message leaves its queue at once, and is several times as large as the buffers of the sockets. */
+    @Test
+    void shouldStopOnlyWhenThePeerHasAMessageThatWasBeingWritten() throws Exception {
+        Sidecar a = start(Sidecars.withGrace(
+                Sidecars.options(
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
+                LIMIT));
+        b(Optional.empty());
+        awaitStreams();
+        Message large = Sidecars.message(1).toBuilder()
+                .setContext(ByteString.copyFrom(new byte[32 << 20]))
+                .build();
+        assertThat(post(Sidecars.frame(large)).statusCode()).isEqualTo(200);
+
+        a.close();
+
+        await().untilAsserted(() ->
+                assertThat(firstPeerOf(nodeB).get("received").getAsLong()).isOne());
+    }
+}

@@ -1,0 +1,148 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.fixture.MetricsPage;
+import java.io.DataInputStream;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** {@code GET /metrics} of two sidecars that talk to each other. */
+class MetricsTest extends SidecarFixture {
+    private static final String JSON = "application/json";
+
+    private String metrics(URI node) throws Exception {
+        HttpResponse<String> answer = get(node.resolve("/metrics"));
+        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(answer.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
+        return answer.body();
+    }
+
+    private static double value(String metrics, String series) {
+        return Pattern.compile("^" + Pattern.quote(series) + " (\\S+)", Pattern.MULTILINE)
+                .matcher(metrics)
+                .results()
+                .mapToDouble(found -> Double.parseDouble(found.group(1)))
+                .findAny()
+                .orElseThrow(() -> new AssertionError("no " + series + " in " + metrics));
+    }
+
+    @Test
+    void shouldCountEveryMessageAtBothEnds() throws Exception {
+        a();
+        b(Optional.empty());
+        awaitStreams();
+        DataInputStream in = read();
+        byte[] frames = frames(1, 1_000);
+        post(frames);
+        for (int i = 0; i < 1_000; i++) {
+            next(in);
+        }
+
+        // A message is counted after it has been handed on.
+        await().atMost(PATIENCE).untilAsserted(() -> assertCounted(metrics(nodeA), metrics(nodeB), frames.length));
+    }
+
+    private static void assertCounted(String sent, String received, int bytes) {
+        assertThat(value(
+                        sent,
+                        "rafthttp_sent_messages_total{lane=\"message\",local=\"a\",peer=\"b\",type=\"MsgAppResp\"}"))
+                .isEqualTo(1_000);
+        assertThat(value(sent, "etcd_network_peer_sent_bytes_total{To=\"b\"}")).isEqualTo(bytes);
+        assertThat(value(sent, "etcd_network_active_peers{Local=\"a\",Remote=\"b\"}"))
+                .isEqualTo(1);
+        assertThat(
+                        value(
+                                received,
+                                "rafthttp_received_messages_total{lane=\"message\",local=\"b\",peer=\"a\",type=\"MsgAppResp\"}"))
+                .isEqualTo(1_000);
+        assertThat(value(received, "etcd_network_peer_received_bytes_total{From=\"a\"}"))
+                .isEqualTo(bytes);
+        assertThat(value(received, "rafthttp_node_taken_messages_total")).isEqualTo(1_000);
+    }
+
+    @Test
+    void shouldForgetAPeerWhenItIsRemoved() throws Exception {
+        a();
+        b(Optional.empty());
+        awaitStreams();
+        assertThat(metrics(nodeA)).contains("\"b\"");
+
+        ask("DELETE", nodeA.resolve("/v1/peers/b"), JSON, new byte[0]);
+
+        assertThat(metrics(nodeA)).doesNotContain("\"b\"");
+    }
+
+    @Test
+    void shouldAskForTheTokenAndForGetWhenMetricsAreRead() throws Exception {
+        startWithToken("s3cret");
+
+        assertThat(get(nodeA.resolve("/metrics")).statusCode()).isEqualTo(401);
+        HttpRequest.Builder withToken =
+                HttpRequest.newBuilder(nodeA.resolve("/metrics")).header("Authorization", "Bearer s3cret");
+        assertThat(http.send(withToken.build(), BodyHandlers.ofString()).body())
+                .contains("rafthttp_refused_requests_total{status=\"401\"} 1.0");
+        assertThat(http.send(withToken.DELETE().build(), BodyHandlers.ofString())
+                        .statusCode())
+                .isEqualTo(405);
+    }
+
+    /** Provokes whatever has a metric, so that each is exported. */
+    @Test
+    void shouldExportWhatThePageLists() throws Exception {
+        a();
+        start(Sidecars.withLimits(
+                Sidecars.options(
+                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                Limits.OF_JVM.withAccess(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
+        awaitStreams();
+        post(frames(1, 1));
+        Message strangers = Sidecars.message(1).toBuilder().setFrom(0x77).build();
+        post(Sidecars.frame(strangers));
+        ask("POST", nodeB.resolve("/v1/messages"), "text/plain", new byte[0]);
+        ask(
+                "PUT",
+                nodeA.resolve("/v1/peers/c"),
+                JSON,
+                ("{\"urls\":[\"" + Sidecars.freeUrl() + "\"]}").getBytes(StandardCharsets.UTF_8));
+        post(Sidecars.frame(Sidecars.message(1).toBuilder().setTo(0xc).build()));
+        for (int i = 0; i < 3; i++) {
+            running.add(0, new Socket(peerB.getHost(), peerB.getPort()));
+        }
+        get(peerA.resolve("/raft"));
+        for (int i = 0; i <= Limits.OF_JVM.apiConnections() / 4; i++) {
+            running.add(0, new Socket(nodeB.getHost(), nodeB.getPort()));
+        }
+        Map<String, String> page = new TreeMap<>(MetricsPage.section("Metrics with etcd's names"));
+        page.putAll(MetricsPage.section("Messages, streams and peers"));
+        page.putAll(MetricsPage.section("The HTTP API and connections"));
+        page.putAll(MetricsPage.section("The node of a sidecar"));
+
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            Map<String, String> exported = MetricsPage.rows(metrics(nodeA));
+            exported.putAll(MetricsPage.rows(metrics(nodeB)));
+            Map<String, String> ofProcess = new TreeMap<>(exported);
+            ofProcess.keySet().removeIf(name -> !name.startsWith("jvm_") && !name.startsWith("process_"));
+            exported.keySet().removeAll(ofProcess.keySet());
+
+            assertThat(String.join("\n", exported.values())).isEqualTo(String.join("\n", page.values()));
+            assertThat(MetricsPage.section("The process")).containsAllEntriesOf(ofProcess);
+        });
+    }
+}

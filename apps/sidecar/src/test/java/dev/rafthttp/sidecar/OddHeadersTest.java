@@ -1,0 +1,53 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.admin.fixture.OddHeaders;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A header that cannot be read is a mistake of the client, at both sides of a sidecar. */
+class OddHeadersTest extends SidecarFixture {
+    @BeforeEach
+    void start() throws Exception {
+        a();
+        Path database = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Files.write(database, new byte[100]);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "GET /v1/snapshots/1-9",
+                "GET /v1/messages",
+                "GET /v1/events",
+                "GET /v1/tap",
+                "GET /v1/status",
+                "POST /v1/messages",
+                "POST /v1/snapshots",
+                "PUT /v1/peers/c"
+            })
+    void shouldBlameTheClientWhenTheNodeSendsAnOddHeader(String request) throws Exception {
+        assertThat(OddHeaders.blamedOnTheServer(nodeA, request)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "GET /version",
+                "GET /members",
+                "POST /raft",
+                "POST /raft/snapshot",
+                "POST /raft/stream/message",
+                "GET /raft/stream/message/b"
+            })
+    void shouldBlameTheClientWhenAPeerSendsAnOddHeader(String request) throws Exception {
+        String asPeer = request + "\nX-Server-From: b\nX-Server-Version: 3.6.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a";
+
+        assertThat(OddHeaders.blamedOnTheServer(peerA, asPeer)).isEmpty();
+    }
+}

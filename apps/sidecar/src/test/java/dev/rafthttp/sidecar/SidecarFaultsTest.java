@@ -1,0 +1,76 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import java.io.DataInputStream;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** {@code /v1/faults} of a sidecar, whose node sends to a peer. */
+class SidecarFaultsTest extends SidecarFixture {
+    private HttpResponse<String> faults(String method, String body) throws Exception {
+        return ask(method, nodeA.resolve("/v1/faults"), "application/json", body.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void shouldLoseAndRepeatMessagesUntilTheFaultsEnd() throws Exception {
+        aWithExperiments();
+        b(Optional.empty());
+        awaitStreams();
+        DataInputStream in = read();
+
+        // Members have names, too.
+        assertThat(faults(
+                                "PUT",
+                                "{\"rules\":[{\"action\":\"drop\",\"to\":\"bert\",\"limit\":2},"
+                                        + "{\"action\":\"duplicate\",\"limit\":1}]}")
+                        .statusCode())
+                .isEqualTo(200);
+        assertThat(json(post(frames(1, 4))).get("accepted").getAsLong()).isEqualTo(4);
+
+        assertThat(next(in).getIndex()).isEqualTo(3);
+        assertThat(next(in).getIndex()).isEqualTo(3);
+        assertThat(next(in).getIndex()).isEqualTo(4);
+        JsonObject rule = json(faults("GET", "")).getAsJsonArray("rules").get(0).getAsJsonObject();
+        assertThat(rule.get("applied").getAsLong()).isEqualTo(2);
+
+        assertThat(faults("DELETE", "").statusCode()).isEqualTo(204);
+        post(frames(5, 5));
+        assertThat(next(in).getIndex()).isEqualTo(5);
+    }
+
+    @Test
+    void shouldLoseWhatComesFromAPeerWhenARuleIsForThatDirection() throws Exception {
+        aWithExperiments();
+        b(Optional.empty());
+        awaitStreams(nodeB);
+        faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"from\":\"b\",\"limit\":1}]}");
+        String toA = "{\"type\":\"MsgHeartbeat\",\"from\":\"11\",\"to\":\"10\",\"term\":\"1\",\"commit\":\"%d\"}";
+        for (int commit = 1; commit <= 2; commit++) {
+            ask(
+                    "POST",
+                    nodeB.resolve("/v1/messages"),
+                    "application/json",
+                    toA.formatted(commit).getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(lines(nodeA.resolve("/v1/messages"), "Accept", "application/json")
+                        .readLine())
+                .contains("\"commit\":\"2\"");
+    }
+
+    @Test
+    void shouldNameTheOptionWhenFaultsAreNotEnabled() throws Exception {
+        a();
+
+        for (String method : new String[] {"GET", "PUT", "DELETE"}) {
+            HttpResponse<String> answer = faults(method, "{\"rules\":[]}");
+            assertThat(answer.statusCode()).as(method).isEqualTo(403);
+            assertThat(answer.body()).as(method).contains("--enable-faults");
+        }
+    }
+}

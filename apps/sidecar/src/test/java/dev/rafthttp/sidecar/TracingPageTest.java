@@ -1,0 +1,88 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.examples.TapSpans;
+import io.opentelemetry.api.common.AttributeKey;
+import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.data.SpanData;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import java.io.BufferedReader;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The program on the page about tracing is the one that runs here, between two sidecars. */
+class TracingPageTest extends SidecarFixture {
+    private static final Path PAGE = Path.of("../..", "docs", "tracing.md");
+    private static final Path PROGRAM =
+            Path.of("src", "test", "java", "dev", "rafthttp", "sidecar", "examples", "TapSpans.java");
+
+    private final InMemorySpanExporter spans = InMemorySpanExporter.create();
+
+    @Test
+    void shouldShowTheProgramThatCompiles() throws IOException {
+        assertThat(Files.readString(PAGE)).contains("```java\n" + Files.readString(PROGRAM) + "```");
+    }
+
+    @Test
+    void shouldMakeASpanOfAnAppendAndItsAnswer() throws Exception {
+        a();
+        b(Optional.empty());
+        awaitStreams(nodeA);
+        awaitStreams(nodeB);
+        SdkTracerProvider tracing = SdkTracerProvider.builder()
+                .addSpanProcessor(SimpleSpanProcessor.create(spans))
+                .build();
+        running.add(0, tracing);
+        BufferedReader tap = lines(nodeA.resolve("/v1/tap"), "Accept", "application/json");
+        Thread reader = new Thread(() -> new TapSpans(tracing.get("test")).read(tap), "tap");
+        reader.setDaemon(true);
+        // At its end the test closes the connection, which the reader takes for a failure.
+        reader.setUncaughtExceptionHandler((thread, closed) -> {});
+        reader.start();
+        DataInputStream received = read();
+
+        send(
+                nodeA,
+                Message.newBuilder()
+                        .setType(MessageType.MsgApp)
+                        .setFrom(Sidecars.A.value())
+                        .setTo(Sidecars.B.value())
+                        .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x"))));
+        assertThat(next(received).getEntriesCount()).isEqualTo(1);
+        send(
+                nodeB,
+                Message.newBuilder()
+                        .setType(MessageType.MsgAppResp)
+                        .setFrom(Sidecars.B.value())
+                        .setTo(Sidecars.A.value())
+                        .setIndex(1));
+
+        await().atMost(PATIENCE).until(() -> !spans.getFinishedSpanItems().isEmpty());
+        SpanData span = spans.getFinishedSpanItems().get(0);
+        assertThat(span.getName()).isEqualTo("raft append");
+        assertThat(span.getEndEpochNanos()).isGreaterThanOrEqualTo(span.getStartEpochNanos());
+        assertThat(span.getAttributes().get(AttributeKey.stringKey("raft.follower")))
+                .isEqualTo(Long.toUnsignedString(Sidecars.B.value()));
+    }
+
+    private void send(URI node, Message.Builder message) throws IOException, InterruptedException {
+        byte[] frame = Sidecars.frame(message.build());
+        assertThat(ask("POST", node.resolve("/v1/messages"), "application/octet-stream", frame)
+                        .statusCode())
+                .isEqualTo(200);
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.browser;
-
-import org.jspecify.annotations.NullMarked;

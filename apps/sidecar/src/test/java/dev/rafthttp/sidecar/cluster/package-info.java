@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.decode;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.events;
-
-import org.jspecify.annotations.NullMarked;

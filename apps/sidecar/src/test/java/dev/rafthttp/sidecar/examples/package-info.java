@@ -1,5 +1,0 @@
-/** Programs that the pages show. */
-@NullMarked
-package dev.rafthttp.sidecar.examples;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.faults;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.http;
-
-import org.jspecify.annotations.NullMarked;

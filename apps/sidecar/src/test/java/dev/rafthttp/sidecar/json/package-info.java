@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.json;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,29 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.admin.events.EventLog;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.member.MemberId;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class NodeEventsTest {
+    private static final MemberId PEER = MemberId.parse("b");
+
+    private final EventLog log = new EventLog();
+    private final NodeEvents events = new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()));
+
+    @Test
+    void shouldTellWhetherAPeerIsSlowWithWhatWasMeasured() {
+        events.slow(PEER, new LinkStatus(true, 1.25, 52_000_000, 2_000_000, 1));
+        events.slow(PEER, new LinkStatus(false, 0.02, 3_000_000, 2_000_000, 0));
+
+        List<EventLog.Event> told = log.after(EventLog.Position.START).events();
+        assertThat(told).extracting(EventLog.Event::kind).containsExactly("peer-slow", "peer-well");
+        assertThat(told.get(0).data())
+                .startsWith("{\"peer\":\"b\",\"score\":1.25,\"delayNanos\":52000000,\"usualNanos\":2000000,"
+                        + "\"lostStreams\":1,\"time\":\"");
+    }
+}

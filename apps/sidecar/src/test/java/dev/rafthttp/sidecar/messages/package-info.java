@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.messages;
-
-import org.jspecify.annotations.NullMarked;

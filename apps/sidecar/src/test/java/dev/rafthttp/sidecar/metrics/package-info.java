@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.relay;
-
-import org.jspecify.annotations.NullMarked;

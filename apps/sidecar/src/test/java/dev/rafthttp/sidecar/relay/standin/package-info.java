@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.relay.standin;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.snapshots;
-
-import org.jspecify.annotations.NullMarked;

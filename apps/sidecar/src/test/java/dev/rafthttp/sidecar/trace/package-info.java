@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.trace;
-
-import org.jspecify.annotations.NullMarked;

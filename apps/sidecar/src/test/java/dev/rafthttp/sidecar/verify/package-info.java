@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.sidecar.verify;
-
-import org.jspecify.annotations.NullMarked;

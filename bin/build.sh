@@ -1,0 +1,70 @@
+# shellcheck shell=sh
+# Sourced by the launchers in this folder, which build what they are about to run.
+
+home=$(CDPATH='' cd -P "$(dirname "$(readlink -f "$0")")/.." && pwd)
+# The parent has no parent, so the first version in its pom is its own.
+version=$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$home/pom.xml" | head -n 1)
+java=${JAVA_HOME:+$JAVA_HOME/bin/}java
+
+say() {
+    printf 'rafthttp: %s\n' "$1" >&2
+}
+
+fail() {
+    say "$1"
+    exit 1
+}
+
+# is_stale FILE: whether it is missing, or older than a pom or a main source.
+is_stale() {
+    [ ! -e "$1" ] || [ -n "$(find "$home"/pom.xml "$home"/*/pom.xml "$home"/*/*/pom.xml "$home"/*/src/main "$home"/*/*/src/main \
+        -type f -newer "$1" | head -n 1)" ]
+}
+
+# build MODULE FILE [MVN-OPTION]...: builds the module if FILE, which its build writes last, is stale.
+build() {
+    module=$1
+    built=$home/$module/target/$2
+    shift 2
+    is_stale "$built" || return 0
+    mkdir -p "$home/target" || fail "cannot build in $home: it is not writable"
+    # Others who start at the same time wait for this build, where there is flock.
+    exec 9>"$home/target/build.lock"
+    if command -v flock >/dev/null; then
+        flock -n 9 || { say "waiting for another build…" && flock 9; }
+    fi
+    if is_stale "$built"; then
+        command -v mvn >/dev/null || fail "there is no mvn on the PATH, and $home has to be built: install Maven 3.8.7 or later"
+        "$java" --list-modules 2>/dev/null | grep -q '^jdk\.compiler' ||
+            fail "$java is not the java of a JDK, and $home has to be built: set JAVA_HOME to a JDK 17 or later"
+        if [ -e "$built" ]; then
+            say "the sources have changed, building…"
+        else
+            say "first use, building (about a minute)…"
+        fi
+        log=$home/target/build.log
+        touch "$home/target/build.started"
+        if ! (cd "$home" && mvn -q -B -Dmaven.test.skip package -pl "$module" -am "$@") >"$log" 2>&1 9>&-; then
+            tail -n 30 "$log" >&2
+            fail "the build failed; above is the end of $log"
+        fi
+        # A source that was edited during the build counts as newer.
+        touch -r "$home/target/build.started" "$built"
+    fi
+    exec 9>&-
+}
+
+# run_rig NAME ARGUMENT...: runs the program of the module tests/NAME.
+run_rig() {
+    name=$1
+    shift
+    if [ "${1:-}" = --version ]; then
+        echo "rafthttp $version"
+        exit
+    fi
+    jar=rafthttp-$name-$version.jar
+    build "tests/$name" "$jar" -Pit
+    # shellcheck disable=SC2086 # options are separated by blanks
+    exec "$java" ${java_options:-} ${JAVA_OPTS:-} ${RAFTHTTP_JAVA_OPTS:-} \
+        -cp "$home/tests/$name/target/$jar:$home/tests/$name/target/lib/*" "dev.rafthttp.$name.Main" "$@"
+}

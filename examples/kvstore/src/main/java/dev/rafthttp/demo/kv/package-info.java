@@ -1,5 +1,0 @@
-/** The key-value store: its members, their replicated map, the HTTP server for keys, and a cluster in one process. */
-@NullMarked
-package dev.rafthttp.demo.kv;
-
-import org.jspecify.annotations.NullMarked;

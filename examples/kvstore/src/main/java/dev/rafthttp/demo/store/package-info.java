@@ -1,7 +1,0 @@
-/**
- * The disks of members. There are two kinds: an SQLite database, and one in memory for members that share a process.
- */
-@NullMarked
-package dev.rafthttp.demo.store;
-
-import org.jspecify.annotations.NullMarked;

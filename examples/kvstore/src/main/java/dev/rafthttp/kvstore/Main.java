@@ -1,0 +1,69 @@
+package dev.rafthttp.kvstore;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.demo.DemoCommand;
+import dev.rafthttp.kvstore.kv.TransportFactory;
+import dev.rafthttp.kvstore.node.NodeCommand;
+import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine;
+
+/** Runs {@code rafthttp demo} and {@code rafthttp node}. */
+public final class Main {
+    /** The time that all members together have to close. After it, the process ends anyway. */
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
+
+    private Main() {}
+
+    public static void main(String[] args) {
+        StopSignal stop = new StopSignal();
+        CompletableFuture<Integer> status = new CompletableFuture<>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
+        status.complete(run(args, Main::overHttp, System.getenv(), System.out, System.err, stop));
+        System.exit(status.join());
+    }
+
+    /** Runs a command line until it ends. Returns the exit status. */
+    static int run(
+            String[] args,
+            TransportFactory transports,
+            Map<String, String> environment,
+            PrintStream out,
+            PrintStream err,
+            StopSignal stop) {
+        return Commands.run(
+                args,
+                environment,
+                out,
+                err,
+                mistakes -> List.of(new DemoCommand(transports, mistakes, out, stop), new NodeCommand(mistakes, stop)));
+    }
+
+    private static RaftTransport overHttp(
+            TransportConfig config, RaftCallback callback, TransportMetrics metrics, int port) {
+        return JettyRaftTransport.builder(config, callback)
+                .metrics(metrics)
+                .listen("127.0.0.1", port)
+                .build();
+    }
+
+    /**
+     * Runs on Ctrl-C and SIGTERM. Lets the command close everything, and then ends the process with the command's exit
+     * status. The JVM itself would use the signal's.
+     */
+    private static void endInOrder(StopSignal stop, CompletableFuture<Integer> status) {
+        stop.raise();
+        int known = status.completeOnTimeout(CommandLine.ExitCode.SOFTWARE, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
+        Runtime.getRuntime().halt(known);
+    }
+}

@@ -1,0 +1,5 @@
+/** {@code rafthttp demo}: a cluster in one process, whose leader is killed and comes back. */
+@NullMarked
+package dev.rafthttp.kvstore.demo;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,23 @@
+package dev.rafthttp.kvstore.kv;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/** Answers requests with JSON, in the format of the sidecar. */
+final class Json {
+    private static final Gson GSON =
+            new GsonBuilder().disableHtmlEscaping().setPrettyPrinting().create();
+
+    private Json() {}
+
+    static void answer(Response response, Callback callback, int status, JsonObject json) {
+        response.setStatus(status);
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
+        Content.Sink.write(response, true, GSON.toJson(json) + "\n", callback);
+    }
+}

@@ -1,0 +1,191 @@
+package dev.rafthttp.kvstore.kv;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.kvstore.store.MemberDisk;
+import dev.rafthttp.kvstore.store.MemoryDisk;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.admin.config.LoopbackUrls;
+import dev.rafthttp.admin.dashboard.ClusterPage;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import java.net.URI;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.LongStream;
+
+/**
+ * All members of a store in one process, on free loopback ports. A member that is killed and started again keeps its
+ * address and disk.
+ *
+ * <p>One thread starts, kills, counts and closes members. All other methods are thread-safe.
+ */
+public final class KvCluster implements AutoCloseable {
+    /** Any ID except 0 would do, because there is no other cluster. */
+    private static final ClusterId CLUSTER = new ClusterId(0xdeb0);
+
+    private final RaftGroup group;
+    private final SortedMap<MemberId, URI> peerUrls;
+    private final TransportFactory transports;
+    private final Random random;
+    private final Map<MemberId, MemberDisk> disks = new HashMap<>();
+    private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
+    private final SortedMap<MemberId, URI> kvUrls;
+    private final Map<MemberId, KvServer> kvServers = new HashMap<>();
+    private final Optional<ClusterPage> page;
+    private int installsOfTheKilled;
+
+    /**
+     * @param size how many members. Their names are 1, 2, 3…
+     * @param seed the seed of the random election timeouts
+     * @param serving whether each member also serves its keys over HTTP, and a web page shows all members
+     */
+    public KvCluster(int size, TransportFactory transports, long seed, boolean serving) {
+        List<MemberId> members =
+                LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList();
+        List<URI> free = LoopbackUrls.free(2 * size + 1);
+        this.group = RaftGroup.of(CLUSTER, members);
+        this.peerUrls = urls(members, free.subList(0, size));
+        this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
+        this.page = serving ? Optional.of(new ClusterPage(free.get(2 * size), CLUSTER)) : Optional.empty();
+        this.transports = transports;
+        this.random = new Random(seed);
+        members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
+    }
+
+    private static SortedMap<MemberId, URI> urls(List<MemberId> members, List<URI> free) {
+        SortedMap<MemberId, URI> urls = new TreeMap<>();
+        for (int i = 0; i < members.size(); i++) {
+            urls.put(members.get(i), free.get(i));
+        }
+        return urls;
+    }
+
+    /** The URLs at which the members' transports listen. */
+    public SortedMap<MemberId, URI> peerUrls() {
+        return Collections.unmodifiableSortedMap(peerUrls);
+    }
+
+    /** The URLs at which members serve their keys; empty if they do not. */
+    public SortedMap<MemberId, URI> kvUrls() {
+        return Collections.unmodifiableSortedMap(kvUrls);
+    }
+
+    /** The URL of the page that shows the members, if there is one. */
+    public Optional<URI> pageUrl() {
+        return page.map(ClusterPage::url);
+    }
+
+    /** Starts every member. */
+    public void start() {
+        page.ifPresent(ClusterPage::start);
+        group.members().forEach(this::startMember);
+    }
+
+    /** The members that run, by ID. */
+    public Collection<KvNode> running() {
+        return running.values();
+    }
+
+    /** The member that leads. If several members claim to lead, it is the one with the highest term. */
+    public Optional<KvNode> leader() {
+        return running.values().stream().filter(KvNode::isLeader).max(Comparator.comparingInt(KvNode::term));
+    }
+
+    /** Kills a running member, also while clients use it. Its disk stays. */
+    public void kill(MemberId id) {
+        KvNode node = running.get(id);
+        if (node == null) {
+            throw new IllegalArgumentException("member " + id + " does not run");
+        }
+        node.close();
+        stopServing(id);
+        running.remove(id);
+        installsOfTheKilled += node.snapshotInstalls();
+    }
+
+    /** Starts a killed member again, on its disk and at its address. */
+    public KvNode bringBack(MemberId id) {
+        if (running.containsKey(id)) {
+            throw new IllegalArgumentException("member " + id + " runs");
+        }
+        return startMember(id);
+    }
+
+    /** How many snapshots members have received from each other. */
+    public int snapshotInstalls() {
+        return installsOfTheKilled
+                + running.values().stream().mapToInt(KvNode::snapshotInstalls).sum();
+    }
+
+    @Override
+    public void close() {
+        running.values().forEach(KvNode::close);
+        running.keySet().forEach(this::stopServing);
+        running.clear();
+        page.ifPresent(ClusterPage::close);
+    }
+
+    private KvNode startMember(MemberId id) {
+        KvNode node = new KvNode(
+                group,
+                id,
+                disk(id),
+                callback -> link(id, callback),
+                // No member is removed here.
+                removed -> {},
+                new Random(random.nextLong()));
+        node.start();
+        running.put(id, node);
+        URI kvUrl = kvUrls.get(id);
+        if (kvUrl != null) {
+            KvServer server = new KvServer(node, id.toString(), kvUrl, kvUrls);
+            kvServers.put(id, server);
+            server.start();
+        }
+        return node;
+    }
+
+    private PeerLink link(MemberId id, RaftCallback callback) {
+        SortedMap<MemberId, URI> others = new TreeMap<>(peerUrls);
+        URI own = Objects.requireNonNull(others.remove(id));
+        TransportConfig config =
+                TransportConfig.builder(id, CLUSTER).peerUrls(List.of(own)).build();
+        RaftTransport transport = transports.create(
+                config, callback, page.map(shown -> shown.metrics(id)).orElse(TransportMetrics.NONE), own.getPort());
+        page.ifPresent(shown -> shown.show(id, transport));
+        return new TransportLink(transport, others, message -> page.ifPresent(shown -> shown.sent(message)));
+    }
+
+    private void stopServing(MemberId id) {
+        KvServer server = kvServers.remove(id);
+        if (server != null) {
+            server.close();
+        }
+    }
+
+    private MemberDisk disk(MemberId id) {
+        MemberDisk disk = disks.get(id);
+        if (disk == null) {
+            throw new IllegalArgumentException("member " + id + " is not one of " + disks.keySet());
+        }
+        return disk;
+    }
+
+    @Override
+    public String toString() {
+        return "members " + peerUrls.keySet() + ", running " + running.values();
+    }
+}

@@ -1,0 +1,28 @@
+package dev.rafthttp.kvstore.kv;
+
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.microraft.MemberEndpoint;
+import io.microraft.RaftEndpoint;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * The members that replicate the store.
+ *
+ * @param id MicroRaft's name for the group, which is the cluster ID
+ * @param members the members at the first start
+ */
+public record RaftGroup(ClusterId id, SortedSet<MemberId> members) {
+
+    public static RaftGroup of(ClusterId id, Collection<MemberId> members) {
+        return new RaftGroup(id, new TreeSet<>(members));
+    }
+
+    /** All members, as MicroRaft names them. */
+    List<RaftEndpoint> endpoints() {
+        return members.stream().<RaftEndpoint>map(MemberEndpoint::new).toList();
+    }
+}

@@ -1,0 +1,19 @@
+package dev.rafthttp.kvstore.kv;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.metrics.TransportMetrics;
+
+/** Makes the transports of the demo's members. */
+@FunctionalInterface
+public interface TransportFactory {
+
+    /**
+     * A transport that is not started yet.
+     *
+     * @param metrics receive what the transport counts
+     * @param port where it is to listen, on the loopback address
+     */
+    RaftTransport create(TransportConfig config, RaftCallback callback, TransportMetrics metrics, int port);
+}

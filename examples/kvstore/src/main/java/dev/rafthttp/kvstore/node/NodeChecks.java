@@ -1,0 +1,92 @@
+package dev.rafthttp.kvstore.node;
+
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.sidecarclient.SidecarAddress;
+import dev.rafthttp.tls.TrustedCa;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/** Checks all options of {@code rafthttp node}, and reports all mistakes together. Used once. */
+final class NodeChecks {
+    private final NodeFlags flags;
+    private final Mistakes mistakes;
+    private final LogNames names;
+
+    /** @param names receives the names that the options give to members */
+    NodeChecks(NodeFlags flags, Mistakes mistakes, LogNames names) {
+        this.flags = flags;
+        this.mistakes = mistakes;
+        this.names = names;
+    }
+
+    /** @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake */
+    NodeOptions conclude() {
+        MemberOptions.Cluster cluster = flags.member.check("", mistakes);
+        Map<MemberId, URI> kvUrls = kvUrls(cluster);
+        Optional<URI> sidecar = Values.parse(
+                NodeFlags.NODE,
+                flags.sidecar,
+                NodeChecks::sidecar,
+                HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX,
+                mistakes);
+        Optional<TokenFile> token = Values.token(NodeFlags.TOKEN_FILE, flags.tokenFile, mistakes);
+        Optional<TrustedCa> trusted = Values.trustedCa(NodeFlags.TRUSTED_CA_FILE, flags.trustedCaFile, mistakes);
+        Optional<URI> listenKv = Values.url(NodeFlags.LISTEN_KV, flags.listenKv, mistakes);
+        Optional<Path> dataDir = Values.path(NodeFlags.DATA_DIR, flags.dataDir, "a folder", mistakes);
+        mistakes.throwIfAny();
+        cluster.ids().forEach((name, id) -> names.put(id, name));
+        MemberId self = Objects.requireNonNull(cluster.self());
+        return new NodeOptions(
+                String.valueOf(flags.member.name),
+                self,
+                RaftGroup.of(cluster.id(), cluster.ids().values()),
+                sidecar.orElseThrow(),
+                token,
+                trusted,
+                dataDir.orElseGet(() -> Folders.usual(self, "data")),
+                listenKv.orElseThrow(),
+                kvUrls);
+    }
+
+    /** The URL of each member. Members whose options are wrong may be missing. */
+    private Map<MemberId, URI> kvUrls(MemberOptions.Cluster cluster) {
+        Set<String> names = flags.member.names();
+        Set<String> given = NamedValues.names(flags.kvUrls);
+        Map<MemberId, URI> kvUrls = new LinkedHashMap<>();
+        NamedValues.singlePeerUrls(NodeFlags.KV_URLS, flags.kvUrls, mistakes).forEach((name, url) -> {
+            MemberId member = cluster.ids().get(name);
+            if (member != null) {
+                kvUrls.put(member, url);
+            }
+        });
+        for (String name : names) {
+            if (!given.contains(name)) {
+                mistakes.missing(NodeFlags.KV_URLS + " of " + name, name + "=" + HttpUrl.EXPECTED_OF_PEER);
+            }
+        }
+        for (String name : given) {
+            if (!names.isEmpty() && !names.contains(name)) {
+                mistakes.add(NodeFlags.KV_URLS, name, "names in " + MemberOptions.INITIAL_CLUSTER);
+            }
+        }
+        return kvUrls;
+    }
+
+    private static URI sidecar(String text) {
+        return text.startsWith(SidecarAddress.UNIX + ":") ? SidecarAddress.unix(text) : HttpUrl.parsePeer(text);
+    }
+}

@@ -1,0 +1,50 @@
+package dev.rafthttp.kvstore.node;
+
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.admin.config.Mistakes;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code rafthttp node}: runs one member in a process of its own. */
+@Command(
+        name = "node",
+        description = "Runs one member of a replicated key-value store, which reaches its peers through its sidecar.",
+        exitCodeList = {
+            Commands.EXIT_0,
+            "1:the member cannot run: the sidecar belongs to another member, or the disk or port cannot be used",
+            Commands.EXIT_2,
+            "3:the member was removed from the cluster: do not start it again"
+        })
+public final class NodeCommand implements Callable<Integer> {
+    private final Mistakes mistakes;
+    private final StopSignal stop;
+
+    @Mixin
+    private NodeFlags flags;
+
+    /** @param mistakes the mistakes in the options that were found so far */
+    public NodeCommand(Mistakes mistakes, StopSignal stop) {
+        this.mistakes = mistakes;
+        this.stop = stop;
+    }
+
+    @Override
+    public Integer call() {
+        Logs logs = flags.log.check(mistakes);
+        LogNames names = new LogNames();
+        NodeOptions options = new NodeChecks(flags, mistakes, names).conclude();
+        logs.apply(names);
+        try (NodeProcess process = new NodeProcess(options, stop)) {
+            process.start();
+            stop.await();
+            process.failure().ifPresent(why -> {
+                throw why;
+            });
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package dev.rafthttp.kvstore.node;
+
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.tls.TrustedCa;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The checked options of {@code rafthttp node}.
+ *
+ * @param name the member's name
+ * @param member the member's ID
+ * @param group all members
+ * @param sidecar the URL of the member's sidecar, {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+ * @param token the token that the sidecar requires; empty if it needs none
+ * @param trusted the CA that must have issued the sidecar's certificate; empty for the CAs that the JVM trusts
+ * @param dataDir the folder of the member's disk
+ * @param listenKv the URL at which to serve the member's keys
+ * @param kvUrls the URLs at which clients reach the keys of each member
+ */
+record NodeOptions(
+        String name,
+        MemberId member,
+        RaftGroup group,
+        URI sidecar,
+        Optional<TokenFile> token,
+        Optional<TrustedCa> trusted,
+        Path dataDir,
+        URI listenKv,
+        Map<MemberId, URI> kvUrls) {
+
+    NodeOptions {
+        kvUrls = Map.copyOf(kvUrls);
+    }
+}

@@ -1,0 +1,8 @@
+package dev.rafthttp.kvstore.store;
+
+class MemoryDiskTest extends MemberDiskTest {
+    @Override
+    MemberDisk newDisk() {
+        return new MemoryDisk(models);
+    }
+}

@@ -1,0 +1,188 @@
+package dev.rafthttp.chaos;
+
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The command {@code rafthttp-cluster}. */
+@Command(
+        name = "rafthttp-cluster",
+        description =
+                "Starts the clusters of the compose files, and breaks parts of them while it writes to them. Prints"
+                        + " how many writes were lost and how long each recovery took, and removes the clusters.",
+        exitCodeListHeading = "Exit status:%n",
+        exitCodeList = {
+            "0:nothing was lost, all replicas were equal, the members kept Raft's promises, and the clusters became"
+                    + " healthy again, perhaps late",
+            "1:one of these is not true, or a scenario could not be carried out",
+            "2:a wrong option"
+        })
+final class ClusterCommand implements Callable<Integer> {
+    private static final long[] SEEDS = {1, 2, 3};
+
+    private final Path directory;
+    private final PrintStream out;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--cluster",
+            paramLabel = "kv|etcd",
+            description = "key-value nodes with sidecars, or etcd members with relays (default: one after the other)")
+    private List<String> clusters = List.of();
+
+    @Option(
+            names = "--node",
+            paramLabel = "microraft|go|rust",
+            description = "the nodes of the cluster kv: rafthttp node, examples/go-raft or examples/rust-raft; may be"
+                    + " repeated (default microraft). Without --cluster, only kv is broken then")
+    private List<String> nodes = List.of();
+
+    @Option(names = "--scenario", paramLabel = "NAME", description = "one of them; may be repeated (default: all)")
+    private List<String> wanted = List.of();
+
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            description = "of the random faults; may be repeated (default: 1, 2 and 3)")
+    private List<Long> seeds = List.of();
+
+    @Option(
+            names = "--faults",
+            paramLabel = "N",
+            defaultValue = "10",
+            description = "random faults for each seed, 1 to 1000 (default ${DEFAULT-VALUE})")
+    private int faults;
+
+    @Option(names = "--list", description = "only print the names of the scenarios")
+    private boolean list;
+
+    @Option(names = "--keep", description = "do not remove a cluster that fails, so that you can look at it")
+    private boolean keep;
+
+    /** @param directory the folder of the compose files */
+    ClusterCommand(Path directory, PrintStream out) {
+        this.directory = directory;
+        this.out = out;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        List<Scenario> scenarios = scenarios();
+        List<Kind> kinds = kinds();
+        if (list) {
+            scenarios.forEach(scenario -> out.println(scenario.label()));
+            return ExitCode.OK;
+        }
+        if (!Docker.answers()) {
+            out.println("rafthttp-cluster: docker does not answer: install it, and start dockerd");
+            return ExitCode.SOFTWARE;
+        }
+        Table table = new Table();
+        for (Kind kind : kinds) {
+            run(kind, scenarios, table);
+        }
+        table.print(out);
+        return table.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    private void run(Kind kind, List<Scenario> scenarios, Table table) throws InterruptedException {
+        out.println("starting the cluster of " + kind.file());
+        String running = "start";
+        boolean failed = true;
+        Cluster cluster = new Cluster(kind, directory);
+        try {
+            cluster.start();
+            for (Scenario scenario : scenarios) {
+                running = scenario.label();
+                out.println(kind.label() + " " + running);
+                table.add(kind, scenario, scenario.run(cluster, running, out));
+            }
+            failed = false;
+        } catch (Await.TimedOutException | RuntimeException failure) {
+            out.println("FAILED: " + failure);
+            table.addFailure(kind, running, failure);
+        } finally {
+            Path log = directory.resolve("tests/chaos/target/" + kind.label() + ".log");
+            cluster.saveLogs(log);
+            out.println("the containers' logs are in " + log);
+            table.add(kind, SafetyLog.read(log));
+            if (failed && keep) {
+                out.println("kept: " + cluster);
+            } else {
+                cluster.close();
+            }
+        }
+    }
+
+    private List<Kind> kinds() {
+        List<Kind> kv = nodes.isEmpty()
+                ? List.of(Kind.KV)
+                : nodes.stream().map(this::kindOf).toList();
+        if (clusters.isEmpty()) {
+            return nodes.isEmpty() ? List.of(Kind.KV, Kind.ETCD) : kv;
+        }
+        List<Kind> kinds = new ArrayList<>();
+        for (String name : clusters) {
+            switch (name) {
+                case "kv" -> kinds.addAll(kv);
+                case "etcd" -> kinds.add(Kind.ETCD);
+                default -> throw wrong("--cluster", name, "kv or etcd");
+            }
+        }
+        return kinds;
+    }
+
+    private Kind kindOf(String node) {
+        return switch (node) {
+            case "microraft" -> Kind.KV;
+            case "go" -> Kind.KV_GO;
+            case "rust" -> Kind.KV_RUST;
+            default -> throw wrong("--node", node, "microraft, go or rust");
+        };
+    }
+
+    private List<Scenario> scenarios() {
+        if (faults < 1 || faults > 1_000) {
+            throw wrong("--faults", Integer.toString(faults), "1 to 1000");
+        }
+        List<Scenario> all = new ArrayList<>();
+        for (Fault fault : Fault.values()) {
+            if (fault.lasts()) {
+                all.add(Scenario.ofTheLeader(fault));
+            }
+        }
+        all.add(Scenario.rollingRestart());
+        List<Long> chosen = seeds.isEmpty() ? Arrays.stream(SEEDS).boxed().toList() : seeds;
+        chosen.forEach(seed -> all.add(Scenario.random(seed, faults)));
+        if (wanted.isEmpty()) {
+            return all;
+        }
+        List<Scenario> some = new ArrayList<>();
+        for (String name : wanted) {
+            some.add(all.stream()
+                    .filter(scenario -> scenario.label().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> wrong(
+                            "--scenario",
+                            name,
+                            "one of " + all.stream().map(Scenario::label).collect(Collectors.joining(", ")))));
+        }
+        return some;
+    }
+
+    private ParameterException wrong(String option, String value, String expected) {
+        return new ParameterException(spec.commandLine(), option + " is " + value + ", expected " + expected);
+    }
+}

@@ -1,0 +1,82 @@
+package dev.rafthttp.chaos;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Breaks and heals running containers. Any thread. */
+final class Docker {
+    /** Much longer than any of these commands takes. */
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    /** Whether docker is installed and answers. */
+    static boolean answers() {
+        return Shell.isOnPath("docker") && Shell.succeeds(LIMIT, "docker", "info");
+    }
+
+    /** Kills a container with SIGKILL. */
+    void kill(String container) {
+        docker("kill", container);
+    }
+
+    /** Stops a container with SIGTERM, or SIGKILL if it does not stop, and starts it again. */
+    void restart(String container) {
+        docker("restart", container);
+    }
+
+    void start(String container) {
+        docker("start", container);
+    }
+
+    /** Pauses a container with SIGSTOP: the kernel still accepts connections, but nobody answers. */
+    void suspend(String container) {
+        docker("kill", "--signal=STOP", container);
+    }
+
+    void resume(String container) {
+        docker("kill", "--signal=CONT", container);
+    }
+
+    /** Removes a container's interface to a network. Its connections are not closed. */
+    void disconnect(String network, String container) {
+        docker("network", "disconnect", network, container);
+    }
+
+    /** Gives a container an interface to a network. Its address may be another than before. */
+    void connect(String network, String container, String alias) {
+        docker("network", "connect", "--alias", alias, network, container);
+    }
+
+    /** Drops every packet that a container sends into a network. It still receives packets. */
+    void muteTowards(String network, String container) {
+        iptables(container, "--append", network);
+    }
+
+    void unmuteTowards(String network, String container) {
+        iptables(container, "--delete", network);
+    }
+
+    private static void iptables(String container, String what, String network) {
+        String pid = docker("inspect", "--format", "{{.State.Pid}}", container);
+        String subnet = docker("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", network);
+        Shell.run(
+                LIMIT,
+                List.of(
+                        "nsenter",
+                        "--net=/proc/" + pid + "/ns/net",
+                        "iptables",
+                        "--wait",
+                        what,
+                        "OUTPUT",
+                        "--destination",
+                        subnet,
+                        "--jump",
+                        "DROP"));
+    }
+
+    private static String docker(String... arguments) {
+        List<String> command = new ArrayList<>(List.of("docker"));
+        command.addAll(List.of(arguments));
+        return Shell.run(LIMIT, command);
+    }
+}

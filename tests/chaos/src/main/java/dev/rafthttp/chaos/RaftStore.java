@@ -1,0 +1,47 @@
+package dev.rafthttp.chaos;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A client of a store in {@code examples/}. Each read is an entry of the log, too, and gets what the member that is asked
+ * has when it applies that entry. So it shows this member's own copy, with every write before the read.
+ */
+record RaftStore(Http http, URI url) implements Store {
+    /** Copies with the same entries are equal, because each has everything that was written before it was read. */
+    private static final long NO_POSITION = 0;
+
+    @Override
+    public void put(String key, String value) throws IOException, InterruptedException {
+        Http.ok(http.put(url.resolve("/kv/" + key), value));
+    }
+
+    /** The store does not tell an empty value from none. */
+    @Override
+    public Optional<String> get(String key) throws IOException, InterruptedException {
+        HttpResponse<String> answer = Http.ok(http.get(url.resolve("/kv/" + key)));
+        return Optional.of(answer.body()).filter(value -> !value.isEmpty());
+    }
+
+    @Override
+    public Replica replica() throws IOException, InterruptedException {
+        JsonObject all = Http.json(http.getAll(url.resolve("/kv/")));
+        Map<String, String> entries = new HashMap<>();
+        for (Map.Entry<String, JsonElement> entry : all.entrySet()) {
+            entries.put(entry.getKey(), entry.getValue().getAsString());
+        }
+        return new Replica(NO_POSITION, entries);
+    }
+
+    @Override
+    public boolean isLeader() throws IOException, InterruptedException {
+        JsonObject status = Http.json(http.get(url.resolve("/status")));
+        return status.get("id").equals(status.get("leader"));
+    }
+}

@@ -1,0 +1,39 @@
+package dev.rafthttp.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SafetyLogTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void shouldFindViolationsAndTheMembersThatAreChecked() throws IOException {
+        String begin = "2026-12-24T03:30:00Z INFO " + SafetyLog.CHECKED + " in the messages that pass\n";
+        String violation = "relay-b_1 | 2026-12-24T03:30:01Z ERROR single-vote is violated: member 1 voted twice\n";
+        Path log = folder.resolve("log");
+
+        Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "etcd-a_1 | elected\n" + violation);
+        SafetyLog two = SafetyLog.read(log);
+        Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "relay-c_1 | " + begin);
+
+        assertThat(two).isEqualTo(new SafetyLog(2, List.of(violation.strip())));
+        assertThat(two.isWhole()).isFalse();
+        assertThat(SafetyLog.read(log).isWhole()).isTrue();
+    }
+
+    /** Another module writes the lines. */
+    @Test
+    void shouldKnowTheLinesAsTheyAreWritten() throws IOException {
+        String watch = Files.readString(
+                Path.of("../../apps/admin/src/main/java/dev/rafthttp/admin/safety/SafetyWatch.java"));
+
+        assertThat(watch).contains(SafetyLog.CHECKED).contains("{}" + SafetyLog.VIOLATED);
+    }
+}

@@ -1,0 +1,166 @@
+package dev.rafthttp.system.clients;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.ForkedMain;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** A member of the key-value store in examples/: a node, and its sidecar, each in a process of its own. */
+final class RaftMember implements AutoCloseable {
+    /** A machine that is busy with other tests may need a minute for what takes a second. */
+    static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private final String id;
+    private final URI peers = FreeUrls.next();
+    private final URI toNode = FreeUrls.next();
+    private final URI keys = FreeUrls.next();
+    private final Path folder;
+    private @Nullable ForkedMain sidecar;
+    private @Nullable Process node;
+
+    /** @param folder has its log, and what its processes say */
+    RaftMember(String id, Path folder) throws IOException {
+        this.id = id;
+        this.folder = Files.createDirectories(folder.resolve(id));
+    }
+
+    String id() {
+        return id;
+    }
+
+    /** Where the other sidecars reach this one. */
+    URI peers() {
+        return peers;
+    }
+
+    void startSidecar() throws IOException {
+        List<String> options = List.of(
+                "sidecar",
+                "--member-id=" + id,
+                "--cluster-id=1",
+                "--peer=" + id + "=" + peers,
+                "--listen-node=" + toNode,
+                "--snapshot-dir=" + folder.resolve("snapshots"),
+                "--state-dir=" + folder.resolve("state"));
+        sidecar = new ForkedMain(List.of("-Xmx128m"), options, folder.resolve("sidecar.log"));
+    }
+
+    /** Starts {@code verify-node} in the place of the sidecar. */
+    void startVerification(List<RaftMember> members) throws IOException {
+        List<String> options = new ArrayList<>(List.of(
+                "verify-node",
+                "--member-id=" + id,
+                "--cluster-id=1",
+                "--listen-node=" + toNode,
+                "--patience=30s",
+                "--entries=1200"));
+        members.forEach(member -> options.add("--peer=" + member.id + "=" + member.peers));
+        sidecar = new ForkedMain(List.of("-Xmx128m"), options, folder.resolve("verify-node.log"));
+    }
+
+    /** What {@code verify-node} has printed when it has ended. */
+    String awaitVerification() throws IOException, InterruptedException {
+        if (sidecar == null || !sidecar.process().waitFor(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+            throw new AssertionError("verify-node has not ended");
+        }
+        return sidecar.log();
+    }
+
+    void killSidecar() {
+        if (sidecar != null) {
+            sidecar.close();
+        }
+    }
+
+    /** @param members all members, as the program takes them */
+    void startNode(Path program, String members, String... more) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                program.toString(),
+                "--id=" + id,
+                "--cluster=1",
+                "--node=" + toNode,
+                "--members=" + members,
+                "--data=" + folder.resolve("data"),
+                "--listen=" + keys.getAuthority()));
+        command.addAll(List.of(more));
+        node = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        folder.resolve("node.log").toFile()))
+                .start();
+    }
+
+    void killNode() {
+        if (node != null) {
+            node.destroyForcibly().onExit().join();
+        }
+    }
+
+    /** The exit status of the node, which ends by itself. */
+    int awaitEnd() throws InterruptedException {
+        if (node == null || !node.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+            throw new AssertionError("the node of " + id + " has not ended");
+        }
+        return node.exitValue();
+    }
+
+    HttpResponse<String> ask(String method, String path, String body) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(keys.resolve(path))
+                .method(method, BodyPublishers.ofString(body))
+                .timeout(Duration.ofSeconds(10))
+                .build();
+        return HTTP.send(request, BodyHandlers.ofString());
+    }
+
+    /** Asks until the answer is 200: there may be no leader now. What is asked must be the same when it is done twice. */
+    String get(String method, String path, String body) {
+        return await(method + " " + path + " at the member whose logs are in " + folder)
+                .atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> ask(method, path, body), answer -> answer.statusCode() == 200)
+                .body();
+    }
+
+    JsonObject status() {
+        return JsonParser.parseString(get("GET", "/status", "")).getAsJsonObject();
+    }
+
+    long applied() {
+        return status().get("applied").getAsLong();
+    }
+
+    /** The ID of the leader that this member follows; 0 for none. */
+    String leader() {
+        return status().get("leader").getAsString();
+    }
+
+    @Override
+    public void close() {
+        killNode();
+        killSidecar();
+    }
+
+    @Override
+    public String toString() {
+        return "member " + id + " at " + keys;
+    }
+}

@@ -1,0 +1,21 @@
+package dev.rafthttp.system.clients;
+
+import java.nio.file.Path;
+import java.util.Map;
+
+/** The store of examples/rust-raft, on raft-rs. */
+class RustRaftTest extends RaftStoreTest {
+    private static final String CRATE = "examples/rust-raft";
+
+    RustRaftTest() {
+        super(Path.of("../..", CRATE, "src"), ".rs");
+    }
+
+    @Override
+    Path build(Path programs) throws Exception {
+        Path log = programs.resolve("cargo.log");
+        RustCrates.assumeUsable(CRATE, log);
+        RustCrates.cargo(CRATE, log, Map.of("CARGO_TARGET_DIR", programs.toString()), "build");
+        return programs.resolve("debug/rust-raft");
+    }
+}

@@ -1,0 +1,45 @@
+package dev.rafthttp.testkit;
+
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.ArgumentsProvider;
+import org.junit.jupiter.params.support.ParameterDeclarations;
+
+/**
+ * The inputs that every build gives to a fuzz target, which {@code .ci/fuzz} finds more of: the files in the folder {@code fuzz}
+ * of the test's resources that has the target's name. Each is given once as it is and once repeated, because what grows with the
+ * square of the length shows with long inputs only.
+ */
+public final class FuzzCorpus implements ArgumentsProvider {
+
+    @Override
+    public Stream<? extends Arguments> provideArguments(ParameterDeclarations parameters, ExtensionContext context)
+            throws IOException, URISyntaxException {
+        Class<?> target = context.getRequiredTestClass();
+        URL folder = target.getResource("/fuzz/" + target.getSimpleName());
+        if (folder == null) {
+            throw new IllegalStateException("src/test/resources has no folder fuzz/" + target.getSimpleName());
+        }
+        List<Arguments> inputs = new ArrayList<>();
+        try (Stream<Path> files = Files.list(Path.of(folder.toURI()))) {
+            for (Path file : files.sorted().toList()) {
+                String name = file.getFileName().toString();
+                byte[] input = Files.readAllBytes(file);
+                inputs.add(Arguments.of(Named.of(name, input)));
+                if (input.length > 0) {
+                    inputs.add(Arguments.of(Named.of(name + ", repeated", Cost.repeated(input))));
+                }
+            }
+        }
+        return inputs.stream();
+    }
+}
