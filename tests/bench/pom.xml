@@ -87,7 +87,6 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-testkit</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 

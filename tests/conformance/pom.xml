@@ -43,7 +43,6 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-testkit</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -1,10 +1,10 @@
 package dev.rafthttp.codec;
 
+import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.error.CorruptFrameException;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -105,7 +105,7 @@ class DecoderMemoryTest {
     void shouldNotKeepMoreThanArrivedWhenLargeBodiesHaveBeenDelivered() throws Exception {
         // 64 MiB of heap for 100 streams, each in the middle of a body of 500 MiB, and one that carries 6 MiB over and
         // over.
-        Process process = new ProcessBuilder(ForkedMain.java(List.of("-Xmx64m"), SmallHeap.class.getName(), List.of()))
+        Process process = new ProcessBuilder(Jvm.main(List.of("-Xmx64m"), SmallHeap.class, List.of()).words())
                 .redirectErrorStream(true)
                 .start();
         String output = read(process);

@@ -1,5 +1,6 @@
 package dev.rafthttp.examples;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.RaftCallback;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** The lines about metrics on the page about embedding are in this class, and do what the page says. */
 class EmbeddedMetricsTest {
-    private static final Path PAGE = Path.of("..", "docs", "embedding.md");
+    private static final Path PAGE = Checkout.resolve("docs/embedding.md");
     private static final Path THIS =
             Path.of("src", "test", "java", "dev", "rafthttp", "examples", "EmbeddedMetricsTest.java");
     private static final Pattern BLOCK = Pattern.compile("```java\n([^`]*Metrics[^`]*)```");

@@ -1,5 +1,6 @@
 package dev.rafthttp.examples;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The program on the page about embedding is the one that is compiled and run here. */
 class EmbeddingPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "embedding.md");
+    private static final Path PAGE = Checkout.resolve("docs/embedding.md");
     private static final Path PROGRAM =
             Path.of("src", "test", "java", "dev", "rafthttp", "examples", "EmbeddedMember.java");
 

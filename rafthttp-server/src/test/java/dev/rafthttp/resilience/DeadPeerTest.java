@@ -1,12 +1,12 @@
 package dev.rafthttp.resilience;
 
+import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -58,7 +58,7 @@ class DeadPeerTest {
 
     @Test
     void shouldReportUnreachableAndRecoverWhenAProcessIsPaused() throws IOException, InterruptedException {
-        Process peer = new ProcessBuilder(ForkedMain.java(List.of(), PausedProcess.class.getName(), List.of()))
+        Process peer = new ProcessBuilder(Jvm.main(List.of(), PausedProcess.class, List.of()).words())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try (BufferedReader out =

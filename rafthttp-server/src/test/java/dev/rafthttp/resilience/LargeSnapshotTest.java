@@ -1,11 +1,11 @@
 package dev.rafthttp.resilience;
 
+import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotReceiver;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.GeneratedDatabase;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.ClusterId;
@@ -29,7 +29,7 @@ class LargeSnapshotTest {
     void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat() throws Exception {
         // Beside the heap the limit holds for what Jetty's pools have outside of it.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
-        Process process = new ProcessBuilder(ForkedMain.java(limits, SmallHeap.class.getName(), List.of()))
+        Process process = new ProcessBuilder(Jvm.main(limits, SmallHeap.class, List.of()).words())
                 .redirectErrorStream(true)
                 .start();
         String output = read(process);

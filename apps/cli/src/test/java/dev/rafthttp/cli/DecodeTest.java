@@ -1,5 +1,6 @@
 package dev.rafthttp.cli;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code rafthttp decode}, on what etcd wrote. */
 class DecodeTest {
-    private static final Path GOLDEN = Path.of("../../rafthttp-core/src/test/resources/golden");
+    private static final Path GOLDEN = Checkout.resolve("rafthttp-core/src/test/resources/golden");
     private static final String WRITER = "8e9e05c52164694d";
     private static final String READER = "91bc3c398fb3c146";
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -38,7 +39,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /** Holds docs/sidecar-api.yaml and the running server to each other: each answer must be as the document says. */
 class ApiDocumentTest extends SidecarFixture {
-    private static final Path DOCUMENT = Path.of("../..", "docs", "sidecar-api.yaml");
+    private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
     private static final Set<String> METHODS = Set.of("get", "head", "put", "post", "delete");
 
     /** One per line; one that is not a's, and is dropped, and one with what has no name. */

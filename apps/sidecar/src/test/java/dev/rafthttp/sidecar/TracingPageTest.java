@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** The program on the page about tracing is the one that runs here, between two sidecars. */
 class TracingPageTest extends SidecarFixture {
-    private static final Path PAGE = Path.of("../..", "docs", "tracing.md");
+    private static final Path PAGE = Checkout.resolve("docs/tracing.md");
     private static final Path PROGRAM =
             Path.of("src", "test", "java", "dev", "rafthttp", "sidecar", "examples", "TapSpans.java");
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.junit;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -15,11 +16,10 @@ class TestingPageTest {
     @ParameterizedTest
     @ValueSource(strings = {"EtcdTest", "MicroRaftTest"})
     void shouldShowATestThatRuns(String name) throws IOException {
-        String source = Files.readString(Path.of(
-                "../..", "examples", "junit", "src", "test", "java", "dev", "rafthttp", "examples", name + ".java"));
+        String source = Files.readString(Checkout.resolve("examples/junit/src/test/java/dev/rafthttp/examples/" + name + ".java"));
         String test = source.substring(source.indexOf("class " + name));
 
-        assertThat(Files.readString(Path.of("../..", "docs", "testing-your-raft.md")))
+        assertThat(Files.readString(Checkout.resolve("docs/testing-your-raft.md")))
                 .contains("```java\n" + test + "```");
         assertThat(test.lines().count()).isLessThan(MOST_LINES);
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.bench;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.bench.compare.Comparison;
 import dev.rafthttp.bench.compare.Contender;
@@ -9,7 +10,6 @@ import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.compare.Target;
 import dev.rafthttp.bench.compare.WarmProgram;
 import dev.rafthttp.bench.link.Carrier;
-import dev.rafthttp.bench.link.Checkout;
 import dev.rafthttp.bench.measure.Lines;
 import java.io.File;
 import java.io.IOException;
@@ -79,7 +79,7 @@ final class Compare implements Callable<Integer> {
     @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
     private boolean quick;
 
-    private final Path module = Checkout.module();
+    private final Path module = Checkout.resolve("tests/bench");
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -202,7 +202,7 @@ final class Compare implements Callable<Integer> {
     private List<Program> programs(List<Scenario> scenarios) throws IOException, InterruptedException {
         boolean sidecars = scenarios.stream().anyMatch(Scenario::isForSidecars);
         if (sidecars) {
-            new Build(Checkout.home()).makeSidecar();
+            new Build(Checkout.root()).makeSidecar();
         }
         String ours = System.getProperty("java.class.path");
         List<Program> programs = new ArrayList<>();

@@ -1,7 +1,7 @@
 package dev.rafthttp.bench;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.bench.compare.Build;
-import dev.rafthttp.bench.link.Checkout;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.writes.Sample;
 import dev.rafthttp.bench.writes.Store;
@@ -67,7 +67,7 @@ final class Writes implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
         if (kinds.contains(StoreKind.GO_SIDECAR)) {
-            new Build(Checkout.home()).makeSidecar();
+            new Build(Checkout.root()).makeSidecar();
         }
         Map<StoreKind, Store> stores = new EnumMap<>(StoreKind.class);
         try {

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos;
 
+import dev.rafthttp.testkit.Checkout;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +19,7 @@ public final class Main {
      * @param args the folder of the compose files, and the options
      */
     public static void main(String[] args) {
-        String[] options = Arrays.copyOfRange(args, 1, args.length);
-        System.exit(run(options, Path.of(args[0]), System.out, System.err));
+        System.exit(run(args, Checkout.root(), System.out, System.err));
     }
 
     /** Runs a command line, and returns its exit status. */

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -22,7 +23,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /** Whether what users have installed reads the compose files, and the files have what the cluster tests break. */
 class ComposeFilesTest {
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Checkout.root();
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @TempDir

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -32,7 +33,7 @@ class SafetyLogTest {
     @Test
     void shouldKnowTheLinesAsTheyAreWritten() throws IOException {
         String watch = Files.readString(
-                Path.of("../../apps/admin/src/main/java/dev/rafthttp/admin/safety/SafetyWatch.java"));
+                Checkout.resolve("apps/admin/src/main/java/dev/rafthttp/admin/safety/SafetyWatch.java"));
 
         assertThat(watch).contains(SafetyLog.CHECKED).contains("{}" + SafetyLog.VIOLATED);
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
@@ -58,6 +59,6 @@ class ScenarioTest {
 
     private int run(String... options) {
         PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
-        return Main.run(options, Path.of("../.."), out, out);
+        return Main.run(options, Checkout.root(), out, out);
     }
 }

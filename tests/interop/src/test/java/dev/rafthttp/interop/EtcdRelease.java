@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
     }
 
     private static String script() {
-        return Checkout.home().resolve(".ci/etcd").toString();
+        return Checkout.resolve(".ci/etcd").toString();
     }
 
     /** The same, whose members compare their data with that of their peers when they start, and then in this interval. */

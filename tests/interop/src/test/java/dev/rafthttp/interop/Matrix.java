@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Checkout;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.reflect.TypeToken;
@@ -34,7 +35,7 @@ final class Matrix {
     }
 
     public static void main(String[] args) throws IOException {
-        boolean passed = new Matrix(Checkout.home(), System.out).run(List.of(args));
+        boolean passed = new Matrix(Checkout.root(), System.out).run(List.of(args));
         System.exit(passed ? 0 : 1);
     }
 

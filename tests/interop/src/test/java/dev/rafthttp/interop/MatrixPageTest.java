@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ class MatrixPageTest {
 
     @Test
     void shouldHaveAllResultsThatAreKept() throws Exception {
-        Path home = Checkout.home();
+        Path home = Checkout.root();
 
         assertThat(Files.readString(home.resolve("docs/compatibility.md")))
                 .as("the page; .ci/etcd-matrix NONE writes it without running a cell")

@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,8 +27,8 @@ final class Porcupine {
      * @return how many operations were answered
      */
     static int assertLinearizable(Path history) {
-        Path source = Checkout.home().resolve("tests/interop/linearizable");
-        Path program = Checkout.home().resolve("tests/interop/target/judge-of-histories");
+        Path source = Checkout.resolve("tests/interop/linearizable");
+        Path program = Checkout.resolve("tests/interop/target/judge-of-histories");
         Commands.run(LIMIT, "bash", "-c", "cd \"$0\" && go build -o \"$1\" .", source.toString(), program.toString());
         String verdict =
                 Commands.run(LIMIT, program.toString(), history.toString()).strip();

@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
@@ -23,7 +24,7 @@ import java.util.stream.Collectors;
 /** A real Prometheus, which reads metrics every second and has the alerts of docs/prometheus. */
 final class Prometheus implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final Path RULES = Path.of("../..", "docs", "prometheus", "rules.yml");
+    private static final Path RULES = Checkout.resolve("docs/prometheus/rules.yml");
 
     private final URI url = FreeUrls.next();
     private final HttpClient http = HttpClient.newHttpClient();

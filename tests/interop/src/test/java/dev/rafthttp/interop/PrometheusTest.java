@@ -1,5 +1,7 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -7,7 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class PrometheusTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final Path BOARD = Path.of("../..", "docs", "grafana", "rafthttp.json");
+    private static final Path BOARD = Checkout.resolve("docs/grafana/rafthttp.json");
 
     private final URI peerA = FreeUrls.next();
     private final URI peerB = FreeUrls.next();
@@ -58,7 +59,7 @@ class PrometheusTest {
                 "--peer=b=" + peerB,
                 "--listen-node=" + node,
                 "--state-dir=" + Folders.made(folder.resolve("sidecar-" + id)));
-        return new ChildProcess(ForkedMain.command(options), folder.resolve("sidecar-" + id + ".log"));
+        return new ChildProcess(Jvm.rafthttp(options).words(), folder.resolve("sidecar-" + id + ".log"));
     }
 
     /** Whether an alert fires for one member about another. */

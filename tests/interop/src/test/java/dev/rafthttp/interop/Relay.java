@@ -1,11 +1,11 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Jvm;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -46,7 +46,7 @@ final class Relay implements AutoCloseable {
         this.folder = Folders.made(folder);
         List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + folder));
         all.addAll(options);
-        command = ForkedMain.java(CHACHA, ForkedMain.RAFTHTTP, all);
+        command = Jvm.rafthttp(CHACHA, all).words();
         process = launch();
     }
 

@@ -1,11 +1,11 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.interop.follower.SidecarFollower;
@@ -55,7 +55,7 @@ class SidecarMemberTest extends JavaMemberInterop<SidecarFollower> {
                 "--state-dir=" + folder.resolve("sidecar-state"),
                 "--snapshot-dir=" + folder.resolve("sidecar-snapshots")));
         options.addAll(founders.options());
-        command = ForkedMain.command(options);
+        command = Jvm.rafthttp(options).words();
         startSidecar();
         return new SidecarFollower(name, founders, node, database());
     }

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Runs Go's tools in a module of this checkout. */
 public final class GoModules {
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Checkout.root();
 
     private GoModules() {}
 

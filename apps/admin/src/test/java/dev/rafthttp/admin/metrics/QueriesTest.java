@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.metrics;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.admin.fixture.MetricsPage;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,7 +23,7 @@ import org.yaml.snakeyaml.Yaml;
  * that page with what is exported.
  */
 class QueriesTest {
-    private static final Path DOCS = Path.of("../..", "docs");
+    private static final Path DOCS = Checkout.resolve("docs");
 
     /** The name of a metric, and the labels by which its series are chosen. */
     private static final Pattern METRIC =

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -9,7 +10,6 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ class LogsTest {
                     }
                 }
                 """);
-        String withoutTests = ForkedMain.classPathWithoutTests();
+        String withoutTests = Jvm.classPathWithoutTests();
         String java = ProcessHandle.current().info().command().orElseThrow();
 
         Process process =

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.verify;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -15,9 +16,9 @@ import java.util.Map;
  */
 final class FaultyGoNode {
     private static final String MODULE = "examples/go-raft";
-    private static final Path CLIENT = Path.of("../../clients/go").toAbsolutePath().normalize();
+    private static final Path CLIENT = Checkout.resolve("clients/go");
     private static final Path STORE =
-            Path.of("../..", MODULE, "store.go").toAbsolutePath().normalize();
+            Checkout.resolve(MODULE).resolve("store.go");
 
     private static final String CHOICE = """
             package sidecar

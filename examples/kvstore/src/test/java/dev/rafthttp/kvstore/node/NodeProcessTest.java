@@ -1,5 +1,7 @@
 package dev.rafthttp.kvstore.node;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,7 +13,6 @@ import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.kvstore.kv.Replica;
 import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.admin.config.LogNames;
@@ -66,7 +67,7 @@ class NodeProcessTest {
     private final long seed = System.nanoTime();
     private final List<URI> urls = Stream.generate(FreeUrls::next).limit(9).toList();
     private final String initialCluster = urls(0);
-    private final Map<String, ForkedMain> sidecars = new TreeMap<>();
+    private final Map<String, ChildProcess> sidecars = new TreeMap<>();
     private final Map<String, NodeProcess> nodes = new ConcurrentSkipListMap<>();
     private final StopSignal stop = new StopSignal();
     private final HttpClient http = HttpClient.newBuilder()
@@ -91,7 +92,7 @@ class NodeProcessTest {
     @AfterEach
     void close() {
         nodes.values().forEach(NodeProcess::close);
-        sidecars.values().forEach(ForkedMain::close);
+        sidecars.values().forEach(ChildProcess::close);
     }
 
     @Test
@@ -298,7 +299,7 @@ class NodeProcessTest {
                     "--node-token-file=" + folder.resolve("token")));
         }
         Path log = folder.resolve("sidecar-" + name + ".log");
-        sidecars.put(name, new ForkedMain(List.of("-Xmx128m"), options, log));
+        sidecars.put(name, Jvm.rafthttp(List.of("-Xmx128m"), options).start(log));
     }
 
     private static boolean hasTls(String name) {

@@ -1,10 +1,11 @@
 package dev.rafthttp.kvstore.node;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Mistakes;
@@ -37,7 +38,7 @@ class NodeRulesTest {
                 "--listen-node=" + urls.get(3),
                 "--entries=5200",
                 "--patience=20s");
-        try (ForkedMain verification = new ForkedMain(List.of("-Xmx128m"), verifyNode, folder.resolve("report"))) {
+        try (ChildProcess verification = Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(folder.resolve("report"))) {
             // Closed when it has failed, as its command does.
             try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
                 node.start();
@@ -50,7 +51,7 @@ class NodeRulesTest {
             }
             assertThat(verification.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
-            assertThat(verification.log())
+            assertThat(verification.output())
                     .contains("right     order", "right     reconnect", "right     removal", ", 0 wrong,");
         }
     }

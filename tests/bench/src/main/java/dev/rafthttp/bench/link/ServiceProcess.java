@@ -1,5 +1,6 @@
 package dev.rafthttp.bench.link;
 
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -43,7 +44,7 @@ public final class ServiceProcess implements AutoCloseable {
         try {
             folder = Files.createTempDirectory("rafthttp-bench-" + service);
             List<String> command = new ArrayList<>(
-                    List.of(Checkout.home().resolve("bin/rafthttp").toString(), service));
+                    List.of(Checkout.resolve("bin/rafthttp").toString(), service));
             command.addAll(options);
             command.addAll(List.of("--listen-node=" + node, "--log-level=warn"));
             ProcessBuilder builder = new ProcessBuilder(command)

@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.link.Checkout;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ enum GoTransport {
      * @throws IOException if that fails; Go has said why on standard error
      */
     Path build() throws IOException, InterruptedException {
-        Path program = Checkout.module()
+        Path program = Checkout.resolve("tests/bench")
                 .resolve(this == SIDECAR ? "target/go-raft" : "target/go-raft-others")
                 .toAbsolutePath();
         List<String> command = new ArrayList<>(List.of("go", "build", "-o", program.toString()));
@@ -32,7 +32,7 @@ enum GoTransport {
             command.add("-modfile=" + OTHERS);
         }
         int status = new ProcessBuilder(command)
-                .directory(Checkout.home().resolve("examples/go-raft").toFile())
+                .directory(Checkout.resolve("examples/go-raft").toFile())
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start()

@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.link.Checkout;
+import dev.rafthttp.testkit.Checkout;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ final class OtherLibraries {
      * @throws IOException if that fails; Maven has said why
      */
     static String build() throws IOException, InterruptedException {
-        Path project = Checkout.module().resolve(PROJECT).toAbsolutePath();
+        Path project = Checkout.resolve("tests/bench").resolve(PROJECT).toAbsolutePath();
         List<String> command = List.of("mvn", "-q", "-B", "compile");
         int status = new ProcessBuilder(command)
                 .directory(project.toFile())

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos.kubernetes;
 
+import dev.rafthttp.testkit.Checkout;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.Container;
@@ -26,8 +27,8 @@ import java.util.stream.IntStream;
  * @param name for the names of tests
  */
 record KubeManifests(String name, List<HasMetadata> resources) {
-    static final Path BASE = Path.of("../..", "deploy", "kubernetes", "base");
-    static final Path OVERLAYS = Path.of("../..", "deploy", "kubernetes", "overlays");
+    static final Path BASE = Checkout.resolve("deploy/kubernetes/base");
+    static final Path OVERLAYS = Checkout.resolve("deploy/kubernetes/overlays");
 
     /** The base put together from its files, which takes no kustomize. */
     static KubeManifests ofBase() throws IOException {

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos.kubernetes;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -33,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** What has to agree between the manifests, in the base and, where there is a kustomize, in what it makes of each overlay. */
 class KubeManifestsTest {
-    private static final Path DOCKERFILE = Path.of("../..", "Dockerfile");
+    private static final Path DOCKERFILE = Checkout.resolve("Dockerfile");
     private static final String SIDECAR = "sidecar";
     private static final String NODE = "node";
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos.kubernetes;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The page's example of a user's own kustomization is one that kustomize takes. */
 class KubePageTest {
-    private static final Path PAGE = Path.of("../..", "docs", "kubernetes.md");
+    private static final Path PAGE = Checkout.resolve("docs/kubernetes.md");
     private static final Pattern EXAMPLE = Pattern.compile("```yaml\n([^\n]*kustomize[^\n]*\n.*?)```", Pattern.DOTALL);
 
     @Test
@@ -25,7 +26,7 @@ class KubePageTest {
         assumeTrue(kustomize.isPresent(), Kustomize.SKIPPED);
         Matcher example = EXAMPLE.matcher(Files.readString(PAGE));
         assertThat(example.find()).isTrue();
-        Path checkout = folder.toRealPath().relativize(Path.of("../..").toRealPath());
+        Path checkout = folder.toRealPath().relativize(Checkout.root().toRealPath());
         Files.writeString(
                 folder.resolve(Kustomization.FILE),
                 example.group(1).replace("- rafthttp/deploy", "- " + checkout + "/deploy"));

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos.kubernetes;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the sidecar's probes, as the manifest has them, against a server that is alive and not ready. */
 class KubeProbeTest {
-    private static final Path SCRIPTS = Path.of("../..", "deploy", "docker");
+    private static final Path SCRIPTS = Checkout.resolve("deploy/docker");
     private static final long LIMIT_SECONDS = 10;
 
     private HttpServer server;

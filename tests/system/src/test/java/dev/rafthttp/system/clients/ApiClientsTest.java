@@ -1,5 +1,6 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class ApiClientsTest extends SidecarFixture {
     private static final Path DOCUMENT =
-            Path.of("../..", "docs", "sidecar-api.yaml").toAbsolutePath();
+            Checkout.resolve("docs/sidecar-api.yaml");
     private static final Path CLIENTS = Path.of("src", "test", "api-clients").toAbsolutePath();
     private static final Path OUTPUT = Path.of("target", "api-clients").toAbsolutePath();
     private static final String SEED = "20261130";

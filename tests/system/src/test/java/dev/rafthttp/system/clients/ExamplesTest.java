@@ -1,12 +1,14 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.GoModules;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.rafthttp.testkit.ForkedMain;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the programs of examples/ as they are, each beside a sidecar of its own. */
 class ExamplesTest extends SidecarFixture {
-    private static final Path EXAMPLES = Path.of("../..", "examples");
+    private static final Path EXAMPLES = Checkout.resolve("examples");
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
     private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -151,18 +153,15 @@ class ExamplesTest extends SidecarFixture {
     }
 
     /** The sidecar of a, in a process of its own that can be killed, at the same addresses every time. */
-    private ForkedMain sidecar() throws IOException {
-        ForkedMain sidecar = new ForkedMain(
-                List.of("-Xmx128m"),
-                List.of(
+    private ChildProcess sidecar() throws IOException {
+        ChildProcess sidecar = Jvm.rafthttp(List.of("-Xmx128m"), List.of(
                         "sidecar",
                         "--member-id=a",
                         "--cluster-id=cafe",
                         "--peer=a=" + peerA,
                         "--peer=b=" + peerB,
                         "--listen-node=" + nodeA,
-                        "--snapshot-dir=" + folder.resolve("snapshots-of-a")),
-                output("sidecar"));
+                        "--snapshot-dir=" + folder.resolve("snapshots-of-a"))).start(output("sidecar"));
         running.add(0, sidecar);
         return sidecar;
     }
@@ -201,7 +200,7 @@ class ExamplesTest extends SidecarFixture {
     @EnumSource
     void shouldComeBackWhenItsSidecarIsKilledAndStartedAgain(Example example) throws Exception {
         start("answering", example.command(nodeB, Optional.empty()));
-        ForkedMain killed = sidecar();
+        ChildProcess killed = sidecar();
         Process beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitAnswers("beating", 1);
         // Which run it was must be known before another one can be told from it.

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.GoModules;
 import java.nio.file.Path;
 
@@ -8,7 +9,7 @@ class GoRaftTest extends RaftStoreTest {
     private static final String MODULE = "examples/go-raft";
 
     GoRaftTest() {
-        super(Path.of("../..", MODULE), ".go");
+        super(Checkout.resolve(MODULE), ".go");
     }
 
     @Override

@@ -1,10 +1,11 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
@@ -34,7 +35,7 @@ final class RaftMember implements AutoCloseable {
     private final URI toNode = FreeUrls.next();
     private final URI keys = FreeUrls.next();
     private final Path folder;
-    private @Nullable ForkedMain sidecar;
+    private @Nullable ChildProcess sidecar;
     private @Nullable Process node;
 
     /** @param folder has its log, and what its processes say */
@@ -61,7 +62,7 @@ final class RaftMember implements AutoCloseable {
                 "--listen-node=" + toNode,
                 "--snapshot-dir=" + folder.resolve("snapshots"),
                 "--state-dir=" + folder.resolve("state"));
-        sidecar = new ForkedMain(List.of("-Xmx128m"), options, folder.resolve("sidecar.log"));
+        sidecar = Jvm.rafthttp(List.of("-Xmx128m"), options).start(folder.resolve("sidecar.log"));
     }
 
     /** Starts {@code verify-node} in the place of the sidecar. */
@@ -74,7 +75,7 @@ final class RaftMember implements AutoCloseable {
                 "--patience=30s",
                 "--entries=1200"));
         members.forEach(member -> options.add("--peer=" + member.id + "=" + member.peers));
-        sidecar = new ForkedMain(List.of("-Xmx128m"), options, folder.resolve("verify-node.log"));
+        sidecar = Jvm.rafthttp(List.of("-Xmx128m"), options).start(folder.resolve("verify-node.log"));
     }
 
     /** What {@code verify-node} has printed when it has ended. */
@@ -82,7 +83,7 @@ final class RaftMember implements AutoCloseable {
         if (sidecar == null || !sidecar.process().waitFor(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
             throw new AssertionError("verify-node has not ended");
         }
-        return sidecar.log();
+        return sidecar.output();
     }
 
     void killSidecar() {

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,7 +31,7 @@ abstract class RaftStoreTest {
     private static final int REMOVED = 3;
 
     /** Shows what the verification of such a node prints. */
-    private static final Path PAGE = Path.of("../../docs/verify-node.md");
+    private static final Path PAGE = Checkout.resolve("docs/verify-node.md");
 
     private final Path sources;
     private final String suffix;

@@ -1,11 +1,12 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.PeerTls;
@@ -37,11 +38,11 @@ class RustClientTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
-    private final List<ForkedMain> sidecars = new ArrayList<>();
+    private final List<ChildProcess> sidecars = new ArrayList<>();
 
     @AfterEach
     void close() {
-        sidecars.forEach(ForkedMain::close);
+        sidecars.forEach(ChildProcess::close);
     }
 
     @Test
@@ -103,7 +104,7 @@ class RustClientTest {
                         Stream.of(more))
                 .flatMap(each -> each)
                 .toList();
-        sidecars.add(new ForkedMain(List.of("-Xmx128m"), options, own.resolve("sidecar.log")));
+        sidecars.add(Jvm.rafthttp(List.of("-Xmx128m"), options).start(own.resolve("sidecar.log")));
     }
 
     /** All lanes from member 1 to member 2. */

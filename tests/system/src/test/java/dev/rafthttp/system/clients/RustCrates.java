@@ -1,5 +1,6 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -16,7 +17,7 @@ import java.util.regex.Pattern;
 
 /** Runs cargo for a crate of this checkout. */
 final class RustCrates {
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Checkout.root();
     private static final Pattern VERSION = Pattern.compile("cargo 1\\.(\\d+)\\..*", Pattern.DOTALL);
     /** That of the crates' manifests. */
     private static final int OLDEST = 85;

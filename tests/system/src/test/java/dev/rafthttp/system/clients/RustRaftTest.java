@@ -1,5 +1,6 @@
 package dev.rafthttp.system.clients;
 
+import dev.rafthttp.testkit.Checkout;
 import java.nio.file.Path;
 import java.util.Map;
 
@@ -8,7 +9,7 @@ class RustRaftTest extends RaftStoreTest {
     private static final String CRATE = "examples/rust-raft";
 
     RustRaftTest() {
-        super(Path.of("../..", CRATE, "src"), ".rs");
+        super(Checkout.resolve(CRATE).resolve("src"), ".rs");
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.dist;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class CheckoutTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
+    private static final Path CHECKOUT = Checkout.root();
     private static final String JVM = "-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 
     @TempDir

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.dist;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -34,7 +35,7 @@ class DocumentedCommandsTest {
     /** Of which pages, separated by commas, for their author; by default of all. */
     private static final String[] ONLY = System.getProperty("page", "").split(",", -1);
 
-    private static final Path CHECKOUT = Path.of("../..").toAbsolutePath().normalize();
+    private static final Path CHECKOUT = Checkout.root();
     /** What the pages name of a checkout. */
     private static final List<String> SOURCES =
             List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.dist;
 
+import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** The page about operations explains every warning and error that the sources can log, and every alert. */
 class OperationsPageTest {
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Checkout.root();
     private static final Path PAGE = ROOT.resolve(Path.of("docs", "operations.md"));
 
     /** All that runs beside or in a member. */

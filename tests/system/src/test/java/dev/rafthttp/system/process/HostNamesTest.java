@@ -1,10 +1,11 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -17,12 +18,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members whose hosts have names that etcd takes and RFC 2396 forbids; a file of hosts says where they are. */
 class HostNamesTest extends SidecarFixture {
-    private ForkedMain start(String id, URI node, String dialect, String... peers) throws IOException {
+    private ChildProcess start(String id, URI node, String dialect, String... peers) throws IOException {
         Path hosts = Files.writeString(
                 folder.resolve("hosts"), "127.0.0.1 localhost\n127.0.0.1 galera_etcd\n127.0.0.1 node.1\n");
-        ForkedMain sidecar = new ForkedMain(
-                List.of("-Xmx128m", "-Djdk.net.hosts.file=" + hosts),
-                List.of(
+        ChildProcess sidecar = Jvm.rafthttp(List.of("-Xmx128m", "-Djdk.net.hosts.file=" + hosts), List.of(
                         "sidecar",
                         "--member-id=" + id,
                         "--cluster-id=cafe",
@@ -32,8 +31,7 @@ class HostNamesTest extends SidecarFixture {
                         "--server-version=3.4.23",
                         "--listen-node=" + node,
                         "--snapshot-dir=" + folder.resolve("snapshots-" + id),
-                        "--state-dir=" + folder.resolve("state-" + id)),
-                folder.resolve(id + ".log"));
+                        "--state-dir=" + folder.resolve("state-" + id))).start(folder.resolve(id + ".log"));
         running.add(sidecar);
         return sidecar;
     }
@@ -43,8 +41,8 @@ class HostNamesTest extends SidecarFixture {
     void shouldCarryMessagesBetweenHostsThatEtcdTakes(String dialect) throws Exception {
         String a = "a=http://galera_etcd:" + peerA.getPort();
         String b = "b=http://node.1:" + peerB.getPort();
-        ForkedMain first = start("a", nodeA, dialect, a, b);
-        ForkedMain second = start("b", nodeB, dialect, a, b);
+        ChildProcess first = start("a", nodeA, dialect, a, b);
+        ChildProcess second = start("b", nodeB, dialect, a, b);
         first.awaitHealthy(nodeA);
         second.awaitHealthy(nodeB);
         awaitStreams();

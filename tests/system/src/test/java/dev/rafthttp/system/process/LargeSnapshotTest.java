@@ -1,11 +1,12 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rafthttp.testkit.ForkedMain;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ConnectException;
@@ -41,7 +42,7 @@ class LargeSnapshotTest {
             exchange.close();
         });
         member.start();
-        try (ForkedMain relay = relay(front, member.getAddress().getPort())) {
+        try (ChildProcess relay = relay(front, member.getAddress().getPort())) {
             String answer = send(connect(front));
 
             assertThat(answer).startsWith("HTTP/1.1 204 ");
@@ -49,24 +50,21 @@ class LargeSnapshotTest {
             relay.process().destroy();
             assertThat(relay.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
             assertThat(relay.process().exitValue()).isZero();
-            assertThat(relay.log()).doesNotContain("OutOfMemory");
+            assertThat(relay.output()).doesNotContain("OutOfMemory");
         } finally {
             member.stop(0);
         }
     }
 
-    private ForkedMain relay(URI front, int target) throws IOException {
-        return new ForkedMain(
-                List.of("-Xmx128m", "-XX:MaxDirectMemorySize=128m"),
-                List.of(
+    private ChildProcess relay(URI front, int target) throws IOException {
+        return Jvm.rafthttp(List.of("-Xmx128m", "-XX:MaxDirectMemorySize=128m"), List.of(
                         "relay",
                         "--initial-cluster=a=" + front + ",b=" + Relays.freeUrl(),
                         "--member-ids=a=a,b=b",
                         "--cluster-id=cafe",
                         "--state-dir=" + folder.resolve("state"),
                         "--targets=a=http://127.0.0.1:" + target + ",b=" + Relays.freeUrl(),
-                        "--listen-node=" + Relays.freeUrl()),
-                folder.resolve("log"));
+                        "--listen-node=" + Relays.freeUrl())).start(folder.resolve("log"));
     }
 
     /** Waits until the relay listens. */

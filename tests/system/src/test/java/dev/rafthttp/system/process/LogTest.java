@@ -1,9 +1,10 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.ForkedMain;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -13,9 +14,7 @@ class LogTest extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(strings = {"info", "debug"})
     void shouldComplainOfNothingAndLeaveOutWhatJettyDoesWithEveryByte(String level) throws Exception {
-        ForkedMain sidecar = new ForkedMain(
-                List.of("-Xmx64m"),
-                List.of(
+        ChildProcess sidecar = Jvm.rafthttp(List.of("-Xmx64m"), List.of(
                         "sidecar",
                         "--member-id=a",
                         "--cluster-id=cafe",
@@ -24,13 +23,12 @@ class LogTest extends SidecarFixture {
                         // As a relative path does that begins with "./".
                         "--snapshot-dir=" + folder + "/./snapshots",
                         "--state-dir=" + folder + "/./state",
-                        "--log-level=" + level),
-                folder.resolve("a.log"));
+                        "--log-level=" + level)).start(folder.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
 
-        assertThat(sidecar.log().lines()).noneMatch(line -> line.contains(" WARN ") || line.contains(" ERROR "));
-        assertThat(sidecar.log().lines())
+        assertThat(sidecar.output().lines()).noneMatch(line -> line.contains(" WARN ") || line.contains(" ERROR "));
+        assertThat(sidecar.output().lines())
                 .filteredOn(line -> line.contains(" o.e.j"))
                 .isEmpty();
     }

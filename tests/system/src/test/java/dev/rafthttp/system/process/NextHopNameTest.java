@@ -1,11 +1,12 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rafthttp.testkit.ForkedMain;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -29,7 +30,7 @@ class NextHopNameTest {
     private final URI front = Relays.freeUrl();
     private final HttpClient http = HttpClient.newHttpClient();
     private HttpServer member;
-    private ForkedMain relay;
+    private ChildProcess relay;
 
     @TempDir
     private Path folder;
@@ -46,17 +47,14 @@ class NextHopNameTest {
         member.start();
         Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 member.example\n");
         URI node = Relays.freeUrl();
-        relay = new ForkedMain(
-                List.of("-Djdk.net.hosts.file=" + hosts),
-                List.of(
+        relay = Jvm.rafthttp(List.of("-Djdk.net.hosts.file=" + hosts), List.of(
                         "relay",
                         "--initial-cluster=a=" + front,
                         "--targets=a=http://member.example:"
                                 + member.getAddress().getPort(),
                         "--listen-node=" + node,
                         "--state-dir=" + folder.resolve("state"),
-                        "--log-level=debug"),
-                folder.resolve("log"));
+                        "--log-level=debug")).start(folder.resolve("log"));
         relay.awaitHealthy(node);
     }
 
@@ -81,7 +79,7 @@ class NextHopNameTest {
         // Java itself remembers an address for a second.
         await().atMost(LIMIT).until(() -> {
             assertThat(status()).isEqualTo(204);
-            return relay.log().contains("the last addresses of member.example are used");
+            return relay.output().contains("the last addresses of member.example are used");
         });
     }
 }

@@ -1,12 +1,13 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.BufferedReader;
@@ -48,7 +49,7 @@ class RelaySmallHeapTest {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Socket> sockets = new ArrayList<>();
     private HttpServer member;
-    private ForkedMain relay;
+    private ChildProcess relay;
     private int limit;
 
     @TempDir
@@ -65,17 +66,14 @@ class RelaySmallHeapTest {
         });
         member.start();
         URI node = Relays.freeUrl();
-        relay = new ForkedMain(
-                List.of("-Xmx" + HEAP_MIB + "m"),
-                List.of(
+        relay = Jvm.rafthttp(List.of("-Xmx" + HEAP_MIB + "m"), List.of(
                         "relay",
                         "--initial-cluster=a=" + front + ",b=" + Relays.freeUrl(),
                         "--member-ids=a=a,b=b",
                         "--cluster-id=cafe",
                         "--targets=a=http://127.0.0.1:" + member.getAddress().getPort() + ",b=" + Relays.freeUrl(),
                         "--listen-node=" + node,
-                        "--state-dir=" + folder.resolve("state")),
-                folder.resolve("log"));
+                        "--state-dir=" + folder.resolve("state"))).start(folder.resolve("log"));
         relay.awaitHealthy(node);
         limit = limit();
         assertThat(limit).isLessThan(HEAP_MIB << 20 >> 3);
@@ -195,13 +193,13 @@ class RelaySmallHeapTest {
                 .as("%s", outcomes)
                 .containsKey("503")
                 .doesNotContainKey("204");
-        assertThat(relay.log()).contains("no room in the heap");
+        assertThat(relay.output()).contains("no room in the heap");
 
         // More than the heap holds, one after the other.
         await().atMost(PATIENCE).untilAsserted(this::assertPasses);
         for (int i = 0; i < 2 * HEAP_MIB * (1 << 20) / limit; i++) {
             assertPasses();
         }
-        assertThat(relay.process().isAlive()).as(relay.log()).isTrue();
+        assertThat(relay.process().isAlive()).as(relay.output()).isTrue();
     }
 }

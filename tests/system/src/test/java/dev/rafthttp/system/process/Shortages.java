@@ -1,10 +1,11 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.ForkedMain;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +27,7 @@ public final class Shortages implements AutoCloseable {
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final DebuggedJvm jvm;
-    private final ForkedMain process;
+    private final ChildProcess process;
     private final URI node;
 
     /**
@@ -89,7 +90,7 @@ public final class Shortages implements AutoCloseable {
     public Shortages(List<String> arguments, URI node, Path log) throws Exception {
         this.node = node;
         jvm = new DebuggedJvm();
-        process = new ForkedMain(List.of("-Xmx64m", jvm.option()), arguments, log);
+        process = Jvm.rafthttp(List.of("-Xmx64m", jvm.option()), arguments).start(log);
         jvm.attach();
         process.awaitHealthy(node);
     }
@@ -111,7 +112,7 @@ public final class Shortages implements AutoCloseable {
             assertThat(answer).startsWith("HTTP/1.1 503 ");
         }
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(errors()).as(process.log()).isEqualTo(before + 1));
+                .untilAsserted(() -> assertThat(errors()).as(process.output()).isEqualTo(before + 1));
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(jvm.chargedBytes()).isZero());
         assertWorks(endpoint);
@@ -158,7 +159,7 @@ public final class Shortages implements AutoCloseable {
 
     /** What the process has logged. */
     public String log() throws IOException {
-        return process.log();
+        return process.output();
     }
 
     @Override

@@ -1,11 +1,12 @@
 package dev.rafthttp.system.process;
 
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.testkit.ForkedMain;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.BufferedReader;
@@ -46,16 +47,14 @@ class SmallHeapTest extends SidecarFixture {
             + "X-Min-Cluster-Version: 3.0.0\r\nX-Etcd-Cluster-ID: cafe\r\nX-Raft-To: a\r\n";
 
     private final List<Socket> sockets = new ArrayList<>();
-    private ForkedMain sidecar;
+    private ChildProcess sidecar;
     private int heap;
     private int frameLimit;
     private int postLimit;
 
     @BeforeEach
     void start() throws IOException {
-        sidecar = new ForkedMain(
-                List.of("-Xmx64m"),
-                List.of(
+        sidecar = Jvm.rafthttp(List.of("-Xmx64m"), List.of(
                         "sidecar",
                         "--member-id=a",
                         "--cluster-id=cafe",
@@ -63,12 +62,11 @@ class SmallHeapTest extends SidecarFixture {
                         "--peer=b=" + peerB,
                         "--listen-node=" + nodeA,
                         "--snapshot-dir=" + folder.resolve("snapshots"),
-                        "--state-dir=" + folder.resolve("state")),
-                folder.resolve("a.log"));
+                        "--state-dir=" + folder.resolve("state"))).start(folder.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
-        Matcher limits = LIMITS.matcher(sidecar.log());
-        assertThat(limits.find()).as(sidecar.log()).isTrue();
+        Matcher limits = LIMITS.matcher(sidecar.output());
+        assertThat(limits.find()).as(sidecar.output()).isTrue();
         heap = Integer.parseInt(limits.group(1));
         frameLimit = Integer.parseInt(limits.group(2));
         postLimit = Integer.parseInt(limits.group(3));
@@ -106,7 +104,7 @@ class SmallHeapTest extends SidecarFixture {
         try {
             return new Socket(InetAddress.getLoopbackAddress(), url.getPort());
         } catch (ConnectException e) {
-            throw new AssertionError("nobody listens at " + url + "; the sidecar said " + sidecar.log(), e);
+            throw new AssertionError("nobody listens at " + url + "; the sidecar said " + sidecar.output(), e);
         }
     }
 
@@ -136,7 +134,7 @@ class SmallHeapTest extends SidecarFixture {
     }
 
     private void assertMessagesFlow() throws Exception {
-        assertThat(sidecar.process().isAlive()).as(sidecar.log()).isTrue();
+        assertThat(sidecar.process().isAlive()).as(sidecar.output()).isTrue();
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(0xb)
@@ -219,7 +217,7 @@ class SmallHeapTest extends SidecarFixture {
 
         assertMessagesFlow();
         // Refused before the heap is full: where it runs out, any thread may be the one that fails.
-        assertThat(sidecar.log())
+        assertThat(sidecar.output())
                 .contains("all that is being received by posts has", "all that is being received from the node has")
                 .doesNotContain("Java heap space");
     }
