@@ -23,7 +23,7 @@ paths:
       operationId: sendMessages
       summary: Send messages to peers, in one long body or many short ones.
       description: |
-        Each message is sent as soon as it has arrived completely. The answer comes at the end of the body.
+        Each message is sent as soon as it has arrived completely. The response comes at the end of the body.
 
         A message is dropped when its lane is full or when there is no way to its peer. It is counted, and reported as an
         `unreachable` event; Raft allows for that. A message that breaks a rule, or whose peer is not known, is dropped too. It is
@@ -67,7 +67,7 @@ paths:
       operationId: readMessages
       summary: Read received messages, for as long as the connection lasts.
       description: |
-        There is one reader at a time. When a newer reader connects, the answer to the older one ends. While there is no reader,
+        There is one reader at a time. When a newer reader connects, the response to the older one ends. While there is no reader,
         4,096 messages or 64 MiB (less in a small heap) wait; then the peers are held back.
       responses:
         "200":
@@ -91,7 +91,7 @@ paths:
           $ref: "#/components/responses/Error"
     head:
       operationId: headMessages
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -112,7 +112,7 @@ paths:
       description: |
         The first event is `run`, with an ID of this run of the sidecar. `unreachable` and `snapshot-status` are for Raft's
         ReportUnreachable and ReportSnapshot. The other events are `peer-active`, `peer-inactive`, `peer-slow`,
-        `peer-well`, `member-removed`, `message-dropped`, `snapshot-progress`, `safety-violation`, and `missed`, with the number of events
+        `peer-recovered`, `member-removed`, `message-dropped`, `snapshot-progress`, `safety-violation`, and `missed`, with the number of events
         that are no longer kept.
       parameters:
         - $ref: "#/components/parameters/LastEventId"
@@ -150,7 +150,7 @@ paths:
           $ref: "#/components/responses/Error"
     head:
       operationId: headEvents
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       parameters:
         - $ref: "#/components/parameters/LastEventId"
       responses:
@@ -179,7 +179,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headPeers
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -245,7 +245,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headPeer
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -387,7 +387,7 @@ paths:
       operationId: getDatabase
       summary: Get the database of a received MsgSnap, by the term and index in its metadata.
       description: |
-        A later database of the same term and index replaces this one at once. An answer that has begun continues with the earlier
+        A later database of the same term and index replaces this one at once. A response that has begun continues with the earlier
         one. The `ETag` is strong, for `If-Range` and `If-None-Match`. A request for several ranges is answered with the whole.
       parameters:
         - $ref: "#/components/parameters/Range"
@@ -436,7 +436,7 @@ paths:
                 $ref: "#/components/schemas/Error"
     head:
       operationId: headDatabase
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       parameters:
         - $ref: "#/components/parameters/Range"
         - $ref: "#/components/parameters/IfModifiedSince"
@@ -521,7 +521,7 @@ paths:
           $ref: "#/components/responses/Error"
     head:
       operationId: headTap
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -551,7 +551,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headFaults
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -617,7 +617,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headSafety
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -658,7 +658,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headStatus
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -687,7 +687,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headVersion
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -716,7 +716,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headMetrics
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -730,7 +730,7 @@ paths:
     parameters:
       - name: after
         in: query
-        description: The time of the newest sample that the client has. Without it, the answer has all samples.
+        description: The time of the newest sample that the client has. Without it, the response has all samples.
         schema:
           description: As in `times` of an earlier answer.
           type: string
@@ -760,7 +760,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headHistory
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
@@ -797,7 +797,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headPage
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       security: []
       responses:
         "200":
@@ -820,7 +820,7 @@ paths:
           $ref: "#/components/responses/NotAllowed"
     head:
       operationId: headHealth
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       security: []
       responses:
         "200":
@@ -845,7 +845,7 @@ paths:
           $ref: "#/components/responses/Error"
     head:
       operationId: headReadiness
-      summary: The answer of GET, without the body.
+      summary: The response of GET, without the body.
       security: []
       responses:
         "200":
@@ -867,7 +867,7 @@ components:
       name: Last-Event-ID
       in: header
       description: |
-        The last event that the node has seen. Without it, the answer has only new events. If it is from another run, the answer
+        The last event that the node has seen. Without it, the response has only new events. If it is from another run, the response
         has all events of this run that are kept, and `run` names the other run as `previousRun`.
       schema:
         $ref: "#/components/schemas/EventId"
@@ -1477,7 +1477,7 @@ components:
               $ref: "#/components/schemas/Id"
             time:
               $ref: "#/components/schemas/Time"
-        - title: peer-slow, peer-well
+        - title: peer-slow, peer-recovered
           type: object
           required: [peer, score, delayNanos, usualNanos, lostStreams, time]
           additionalProperties: false
@@ -1661,7 +1661,7 @@ components:
           type: string
         node:
           type: object
-          required: [attached, waitingMessages, waitingBytes, heldBack, taken, inDoubt, dropped]
+          required: [attached, waitingMessages, waitingBytes, backpressured, taken, inDoubt, dropped]
           additionalProperties: false
           properties:
             attached:
@@ -1670,7 +1670,7 @@ components:
               $ref: "#/components/schemas/Count"
             waitingBytes:
               $ref: "#/components/schemas/Count"
-            heldBack:
+            backpressured:
               $ref: "#/components/schemas/Count"
             taken:
               $ref: "#/components/schemas/Count"
@@ -1683,7 +1683,7 @@ components:
                 $ref: "#/components/schemas/Count"
         refused:
           description: |
-            The requests to this API that were refused, by the status of the answer: those without the token or from a web
+            The requests to this API that were refused, by the status of the response: those without the token or from a web
             page, and messages and databases that are not taken.
           type: object
           propertyNames:
@@ -1696,11 +1696,11 @@ components:
             are counted as `too_fast`, and TLS handshakes that failed as `handshake`.
           type: object
           propertyNames:
-            enum: [too_many, too_many_from_address, too_many_of_member, slow_head, too_fast, handshake]
+            enum: [too_many, too_many_from_address, too_many_of_member, slow_headers, too_fast, handshake]
           additionalProperties:
             $ref: "#/components/schemas/Count"
         refusedPeerRequests:
-          description: The requests to the peer port that were refused, by the status of the answer.
+          description: The requests to the peer port that were refused, by the status of the response.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"

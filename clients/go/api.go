@@ -23,7 +23,7 @@ const (
 	receiveBufferBytes = 128 << 10
 )
 
-// StatusError is an answer of the sidecar that refuses a request.
+// StatusError is a response of the sidecar that refuses a request.
 type StatusError struct {
 	Status int
 	// Text is what the sidecar says is wrong.
@@ -73,7 +73,7 @@ func newAPI(config Config) (*api, error) {
 	return &api{base: base, token: config.Token, http: &http.Client{Transport: transport}}, nil
 }
 
-// do makes a request. An answer that refuses it is a StatusError.
+// do makes a request. A response that refuses it is a StatusError.
 func (a *api) do(ctx context.Context, method, path string, body io.Reader, headers ...string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, a.base+path, body)
 	if err != nil {
@@ -105,7 +105,7 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 	return nil, &StatusError{Status: answer.StatusCode, Text: document.Error}
 }
 
-// ask makes a short request with JSON, and reads the answer into a value, unless that is nil.
+// ask makes a short request with JSON, and reads the response into a value, unless that is nil.
 func (a *api) ask(ctx context.Context, method, path string, document, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()

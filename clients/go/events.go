@@ -92,7 +92,7 @@ func (c *Client[M]) happened(name string, data event) {
 	}
 }
 
-// begun is called at the beginning of each answer. A new run of the sidecar knows nothing of the snapshots of the former one,
+// begun is called at the beginning of each response. A new run of the sidecar knows nothing of the snapshots of the former one,
 // and perhaps not the peers.
 func (c *Client[M]) begun(run string) {
 	if run == c.events.run {

@@ -13,7 +13,7 @@ x-relay: &relay
   command: relay
 
 x-relay-environment: &relay-environment
-  RAFTHTTP_INITIAL_CLUSTER: &fronts a=http://front-a:2371,b=http://front-b:2372,c=http://front-c:2373
+  RAFTHTTP_INITIAL_CLUSTER: &frontends a=http://frontend-a:2371,b=http://frontend-b:2372,c=http://frontend-c:2373
   RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
   # An ERROR line tells of a member that breaks a promise of Raft: docs/safety.md.
   RAFTHTTP_CHECK_SAFETY: "true"
@@ -28,7 +28,7 @@ x-etcd: &etcd
       ETCD_VERSION: ${ETCD_VERSION:-3.7.3}
 
 x-etcd-environment: &etcd-environment
-  ETCD_INITIAL_CLUSTER: *fronts
+  ETCD_INITIAL_CLUSTER: *frontends
   ETCD_INITIAL_CLUSTER_STATE: new
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
@@ -49,7 +49,7 @@ services:
     networks:
       peers:
       member-a: &member-network
-        aliases: [front-a, front-b, front-c]
+        aliases: [frontend-a, frontend-b, frontend-c]
   relay-b:
     <<: *relay
     environment:
@@ -78,7 +78,7 @@ services:
     environment:
       <<: *etcd-environment
       ETCD_NAME: a
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://front-a:2371
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://frontend-a:2371
       ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:12379
     networks: [member-a]
     volumes: ["etcd-a:/var/lib/etcd"]
@@ -88,7 +88,7 @@ services:
     environment:
       <<: *etcd-environment
       ETCD_NAME: b
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://front-b:2372
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://frontend-b:2372
       ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:22379
     networks: [member-b]
     volumes: ["etcd-b:/var/lib/etcd"]
@@ -98,7 +98,7 @@ services:
     environment:
       <<: *etcd-environment
       ETCD_NAME: c
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://front-c:2373
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://frontend-c:2373
       ETCD_ADVERTISE_CLIENT_URLS: http://127.0.0.1:32379
     networks: [member-c]
     volumes: ["etcd-c:/var/lib/etcd"]

@@ -147,7 +147,7 @@ groups:
           summary: "No node reads the messages of the sidecar {{ $labels.instance }}"
 
       - alert: RafthttpNodeSlow
-        expr: rafthttp_node_held_back_messages > 0
+        expr: rafthttp_node_backpressured_messages > 0
         for: 1m
         labels:
           severity: warning

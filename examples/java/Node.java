@@ -115,8 +115,8 @@ class Node {
         Thread writer = new Thread(() -> write(frames));
         writer.start();
         try {
-            HttpResponse<String> answer = http.send(request, BodyHandlers.ofString());
-            throw new IOException(answer.statusCode() + " " + answer.body());
+            HttpResponse<String> response = http.send(request, BodyHandlers.ofString());
+            throw new IOException(response.statusCode() + " " + response.body());
         } finally {
             writer.interrupt();
         }
@@ -158,7 +158,7 @@ class Node {
                 }
             }
         }
-        throw new EOFException("the sidecar ended its answer");
+        throw new EOFException("the sidecar ended its response");
     }
 
     private interface Work {
@@ -181,19 +181,19 @@ class Node {
     }
 
     private InputStream get(String path) throws IOException, InterruptedException {
-        HttpResponse<InputStream> answer =
+        HttpResponse<InputStream> response =
                 http.send(HttpRequest.newBuilder(sidecar.resolve(path)).build(), BodyHandlers.ofInputStream());
-        if (answer.statusCode() != 200) {
-            throw new IOException(answer.statusCode() + " " + new String(answer.body().readAllBytes(), StandardCharsets.UTF_8));
+        if (response.statusCode() != 200) {
+            throw new IOException(response.statusCode() + " " + new String(response.body().readAllBytes(), StandardCharsets.UTF_8));
         }
-        return answer.body();
+        return response.body();
     }
 
     private String text(String path) throws IOException, InterruptedException {
         return new String(get(path).readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** A field's values in an answer; a program of more than an example's size would use a library for JSON. */
+    /** A field's values in a response; a program of more than an example's size would use a library for JSON. */
     private static List<String> values(String json, String field) {
         return Pattern.compile("\"" + field + "\": *\"([^\"]*)\"")
                 .matcher(json)

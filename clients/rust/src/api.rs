@@ -83,7 +83,7 @@ impl Api {
         })
     }
 
-    /// Makes a request. An answer that refuses it is an error.
+    /// Makes a request. A response that refuses it is an error.
     pub async fn request<B>(
         &self,
         method: Method,
@@ -121,7 +121,7 @@ impl Api {
         Err(Error::Refused { status: status.as_u16(), text })
     }
 
-    /// Makes a short request, with or without JSON, and returns the text of the answer.
+    /// Makes a short request, with or without JSON, and returns the text of the response.
     pub async fn ask(&self, method: Method, path: &str, json: &str) -> Result<Bytes, Error> {
         let headers = [(CONTENT_TYPE.as_str(), "application/json")];
         let headers = if json.is_empty() { &headers[..0] } else { &headers };

@@ -65,7 +65,7 @@ impl Links {
         Ok(())
     }
 
-    /// Called at the beginning of each answer. A new run of the sidecar knows nothing of the snapshots of the former one, and
+    /// Called at the beginning of each response. A new run of the sidecar knows nothing of the snapshots of the former one, and
     /// perhaps not the peers.
     fn begun(&self, run: &str, heard: &mut Heard) {
         if run == heard.run {

@@ -15,7 +15,7 @@ pub(crate) struct Played {
     pub url: String,
     /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATABASE", "peers JSON", and "deleted PATH".
     pub told: Receiver<String>,
-    /// What the node is sent, as text/event-stream and as frames. An empty text ends the answer.
+    /// What the node is sent, as text/event-stream and as frames. An empty text ends the response.
     pub events: Sender<Vec<u8>>,
     pub messages: Sender<Vec<u8>>,
     pub script: Arc<Script>,
@@ -25,7 +25,7 @@ pub(crate) struct Script {
     /// What each request has to bring.
     token: Option<&'static str>,
     pub run: Mutex<&'static str>,
-    /// The status and the header lines of the answers to a snapshot that is posted, and to one that is asked for.
+    /// The status and the header lines of the responses to a snapshot that is posted, and to one that is asked for.
     pub snapshot: Mutex<&'static str>,
     /// The connection with the messages of the node.
     pub post: Mutex<Option<Box<dyn Connection>>>,

@@ -92,7 +92,7 @@ impl Client {
         Ok(taken)
     }
 
-    /// Runs a task on the client's thread. There is no answer if the client is closed.
+    /// Runs a task on the client's thread. There is no response if the client is closed.
     fn spawn<T: Send + 'static, F>(&self, task: impl FnOnce(Arc<Links>) -> F) -> oneshot::Receiver<T>
     where
         F: Future<Output = T> + Send + 'static,
@@ -108,7 +108,7 @@ fn wait<T>(answer: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
     answer.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
-/// Writes a frame with the message, and after it the database. If nobody reads any more, the answer of the sidecar says why.
+/// Writes a frame with the message, and after it the database. If nobody reads any more, the response of the sidecar says why.
 fn write(message: &Message, database: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
     let message = message.write_to_bytes().map_err(io::Error::other)?;
     let mut frame = Vec::with_capacity(size_of::<u64>() + message.len());

@@ -337,7 +337,7 @@ fn full(kind: MessageType, index: u64) -> Message {
 }
 
 #[test]
-#[ignore = "needs two sidecars, which RustClientTest starts"]
+#[ignore = "needs two sidecars, which RustClientIT starts"]
 fn all_fields_survive_on_every_lane_between_real_sidecars() {
     let of_test = |name| env::var(name).unwrap();
     let (token_file, ca_file) = (Some(of_test("TOKEN_FILE").into()), Some(of_test("CA_FILE").into()));

@@ -32,7 +32,7 @@ type operation struct {
 	// In nanoseconds, by one clock.
 	Begin int64 `json:"begin"`
 	End   int64 `json:"end"`
-	// Whether the client got no answer. A put may then take place at any time, or never.
+	// Whether the client got no response. A put may then take place at any time, or never.
 	Unknown bool `json:"unknown"`
 }
 
@@ -73,7 +73,7 @@ func read(in io.Reader) ([]operation, error) {
 	}
 }
 
-// judge leaves out what cannot change the verdict: gets without an answer, and puts without an answer whose value nobody has read.
+// judge leaves out what cannot change the verdict: gets without a response, and puts without a response whose value nobody has read.
 // Each of the latter would double the work.
 func judge(history []operation) porcupine.CheckResult {
 	seen := map[[2]string]bool{}

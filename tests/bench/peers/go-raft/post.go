@@ -68,7 +68,7 @@ func post(url string, m *raftpb.Message) error {
 	if err != nil {
 		return err
 	}
-	// The connection is used again only if the answer has been read.
+	// The connection is used again only if the response has been read.
 	_, err = io.Copy(io.Discard, answer.Body)
 	answer.Body.Close()
 	return err

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 STREAMS = {"/v1/messages", "/v1/events", "/v1/tap"}
 
-# How long an answer without an end is read.
+# How long a response without an end is read.
 SHOWN_SECONDS = 0.1
 
 

@@ -9,17 +9,17 @@ import java.util.List;
 /**
  * What anybody who reaches a member's peer port may take of it at the same time. The constructor checks it as a whole.
  *
- * <p>Members and strangers have separate room, docs/adr/0020. A connection is a stranger's until a peer has sent a request
+ * <p>Members and unauthenticated clients have separate room, docs/adr/0020. A connection is an unauthenticated client's until a peer has sent a request
  * on it.
  *
- * @param connections of all members and strangers together: 16 or more. Strangers may have a quarter, and those of one
+ * @param connections of all members and unauthenticated clients together: 16 or more. Unauthenticated clients may have a quarter, and those of one
  *     address half of that
  * @param connectionsPerMember of one member, and so its streams and posts under way: 8 or more
  * @param headTime in which the head of a request must arrive, from its first byte on; for the first request, from the
  *     connection's begin on
  * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE}; 0 for no minimum.
  *     Streams have no minimum
- * @param requestsPerSecond of one member, and of the strangers at one address, on average; 1,000 may come in a
+ * @param requestsPerSecond of one member, and of the unauthenticated clients at one address, on average; 1,000 may come in a
  *     row, and further ones have to wait. 0 for no limit. A stream is one request
  */
 public record AccessLimits(
@@ -49,26 +49,26 @@ public record AccessLimits(
     /** The defaults in this JVM: 4,096 connections, but at most half of the files that the process may open; 80; 10 s; 1 KiB; 100. */
     public static final AccessLimits OF_JVM = of(mostFiles());
 
-    /** @throws IllegalArgumentException if anything is out of its range; its message names every mistake */
+    /** @throws IllegalArgumentException if anything is out of its range; its message names every error */
     public AccessLimits {
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         if (connections < LEAST_CONNECTIONS) {
-            mistakes.add("connections " + connections + ": expected at least " + LEAST_CONNECTIONS);
+            errors.add("connections " + connections + ": expected at least " + LEAST_CONNECTIONS);
         }
         if (connectionsPerMember < LEAST_PER_MEMBER) {
-            mistakes.add("connections per member " + connectionsPerMember + ": expected at least " + LEAST_PER_MEMBER);
+            errors.add("connections per member " + connectionsPerMember + ": expected at least " + LEAST_PER_MEMBER);
         }
         if (headTime.isNegative() || headTime.isZero()) {
-            mistakes.add("head time " + headTime + ": expected more than 0");
+            errors.add("head time " + headTime + ": expected more than 0");
         }
         if (bodyBytesPerSecond < 0) {
-            mistakes.add("body bytes per second " + bodyBytesPerSecond + ": expected at least 0");
+            errors.add("body bytes per second " + bodyBytesPerSecond + ": expected at least 0");
         }
         if (requestsPerSecond < 0) {
-            mistakes.add("requests per second " + requestsPerSecond + ": expected at least 0");
+            errors.add("requests per second " + requestsPerSecond + ": expected at least 0");
         }
-        if (!mistakes.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", mistakes));
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", errors));
         }
     }
 
@@ -88,12 +88,12 @@ public record AccessLimits(
                 : Long.MAX_VALUE;
     }
 
-    /** How many connections strangers may have. */
+    /** How many connections unauthenticated clients may have. */
     public int strangers() {
         return connections / 4;
     }
 
-    /** How many connections strangers may have from one address. */
+    /** How many connections unauthenticated clients may have from one address. */
     public int strangersPerAddress() {
         return strangers() / 2;
     }

@@ -83,7 +83,7 @@ public record PeerStatus(
      * A failure of a lane.
      *
      * @param time the time of the failure
-     * @param reason the peer's answer, or what went wrong, for people
+     * @param reason the peer's response, or what went wrong, for people
      */
     public record LaneFailure(Instant time, String reason) {}
 
@@ -137,7 +137,7 @@ public record PeerStatus(
      * The result of a probe.
      *
      * @param healthy whether the peer answered
-     * @param roundTripNanos how long the answer took, in nanoseconds; 0 if there was none
+     * @param roundTripNanos how long the response took, in nanoseconds; 0 if there was none
      * @param clockDifferenceNanos how far the peer's clock is ahead of ours, within the round trip; 0 if unknown
      */
     public record ProbeStatus(boolean healthy, long roundTripNanos, long clockDifferenceNanos) {}

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface SnapshotReceiver {
     /**
-     * Refuses all snapshots. The sender gets the same answer as for a full disk, so an etcd member reports it and tries
+     * Refuses all snapshots. The sender gets the same response as for a full disk, so an etcd member reports it and tries
      * again.
      */
     SnapshotReceiver NONE = (snapshot, database) -> {
@@ -39,7 +39,7 @@ public interface SnapshotReceiver {
      *     message. A stage that is completed exceptionally has the same effect as an exception that is thrown
      * @throws SnapshotStoreException if the database was not stored. The peer is told so, with status 500
      * @throws RemovedMemberException to tell the peer, with 403, that it has been removed. With
-     *     {@link ClusterMismatchException} and {@link IncompatibleVersionException} the answer is 412. A relay passes
+     *     {@link ClusterMismatchException} and {@link IncompatibleVersionException} the response is 412. A relay passes
      *     refusals on in this way. These may also be the cause of a CompletionException or ExecutionException
      * @throws Exception if Raft did not take the message. The peer is told so, with status 500
      */

@@ -94,79 +94,79 @@ public record TransportConfig(
      * Checks the whole, and the files of peer TLS, which are read for that. {@link #builder} has the defaults.
      *
      * @throws IllegalArgumentException if anything is out of its range, or a file cannot be used; its message names every
-     *     mistake
+     *     error
      */
     public TransportConfig {
         peerUrls = List.copyOf(peerUrls);
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         for (URI url : peerUrls) {
-            PeerUrls.mistakeIn(url).ifPresent(mistakes::add);
+            PeerUrls.errorIn(url).ifPresent(errors::add);
         }
-        tls.map(PeerTls::mistakes).orElse(List.of()).stream()
+        tls.map(PeerTls::errors).orElse(List.of()).stream()
                 .map(TlsMistake::toString)
-                .forEach(mistakes::add);
-        checkVersions(mistakes, serverVersion, minClusterVersion);
-        range(mistakes, "queue messages", queueMessages, 1, 1 << 20);
-        range(mistakes, "queue bytes", queueBytes, 1, 1L << 39);
-        range(mistakes, "pipeline posts in flight", pipelineInFlight, 1, 64);
-        range(mistakes, "pipeline queue", pipelineQueue, 1, 1 << 20);
-        range(mistakes, "max message bytes", maxMessageBytes, 1 << 10, 1 << 30);
-        range(mistakes, "max post bytes", maxPostBytes, 1 << 10, 1 << 30);
-        range(mistakes, "max remotes", maxRemotes, 0, 1 << 16);
-        range(mistakes, "link heartbeat interval", linkHeartbeatInterval);
-        range(mistakes, "stream timeout", streamTimeout);
-        range(mistakes, "acknowledgement interval", ackInterval);
-        range(mistakes, "idle acknowledgement interval", ackIdleInterval);
-        range(mistakes, "read timeout", readTimeout);
-        range(mistakes, "pull redial pause", pullRedial);
-        range(mistakes, "dial timeout", dialTimeout);
-        range(mistakes, "redial minimum", redialMin);
-        range(mistakes, "redial maximum", redialMax);
-        range(mistakes, "redial after refusal", refusedRedial);
-        range(mistakes, "probe interval", probeInterval);
-        range(mistakes, "slow delay", slowDelay);
-        range(mistakes, "snapshot timeout", snapshotTimeout);
-        range(mistakes, "close timeout", closeTimeout);
-        atMost(mistakes, "redial minimum", redialMin, "the redial maximum", redialMax);
-        atMost(mistakes, "acknowledgement interval", ackInterval, "the idle acknowledgement interval", ackIdleInterval);
+                .forEach(errors::add);
+        checkVersions(errors, serverVersion, minClusterVersion);
+        range(errors, "queue messages", queueMessages, 1, 1 << 20);
+        range(errors, "queue bytes", queueBytes, 1, 1L << 39);
+        range(errors, "pipeline posts in flight", pipelineInFlight, 1, 64);
+        range(errors, "pipeline queue", pipelineQueue, 1, 1 << 20);
+        range(errors, "max message bytes", maxMessageBytes, 1 << 10, 1 << 30);
+        range(errors, "max post bytes", maxPostBytes, 1 << 10, 1 << 30);
+        range(errors, "max remotes", maxRemotes, 0, 1 << 16);
+        range(errors, "link heartbeat interval", linkHeartbeatInterval);
+        range(errors, "stream timeout", streamTimeout);
+        range(errors, "acknowledgement interval", ackInterval);
+        range(errors, "idle acknowledgement interval", ackIdleInterval);
+        range(errors, "read timeout", readTimeout);
+        range(errors, "pull redial pause", pullRedial);
+        range(errors, "dial timeout", dialTimeout);
+        range(errors, "redial minimum", redialMin);
+        range(errors, "redial maximum", redialMax);
+        range(errors, "redial after refusal", refusedRedial);
+        range(errors, "probe interval", probeInterval);
+        range(errors, "slow delay", slowDelay);
+        range(errors, "snapshot timeout", snapshotTimeout);
+        range(errors, "close timeout", closeTimeout);
+        atMost(errors, "redial minimum", redialMin, "the redial maximum", redialMax);
+        atMost(errors, "acknowledgement interval", ackInterval, "the idle acknowledgement interval", ackIdleInterval);
         Duration halfTimeout = streamTimeout.dividedBy(2);
-        atMost(mistakes, "link heartbeat interval", linkHeartbeatInterval, "half the stream timeout", halfTimeout);
-        atMost(mistakes, "idle acknowledgement interval", ackIdleInterval, "half the stream timeout", halfTimeout);
-        if (!mistakes.isEmpty()) {
-            throw new IllegalArgumentException("transport configuration: " + String.join("; ", mistakes));
+        atMost(errors, "link heartbeat interval", linkHeartbeatInterval, "half the stream timeout", halfTimeout);
+        atMost(errors, "idle acknowledgement interval", ackIdleInterval, "half the stream timeout", halfTimeout);
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException("transport configuration: " + String.join("; ", errors));
         }
     }
 
     private static void checkVersions(
-            List<String> mistakes, ServerVersion serverVersion, ServerVersion minClusterVersion) {
+            List<String> errors, ServerVersion serverVersion, ServerVersion minClusterVersion) {
         // WIRE: etcd from 3.0 on works with no member below 3.0. It also opens no stream to a member whose major.minor
         // is
         // below its own and not in its table: 2.1 to 2.3, and 3.0 to its own minor version.
         if (serverVersion.isBefore(LOWEST_VERSION)) {
-            mistakes.add("server version is " + serverVersion + ", below " + LOWEST_VERSION
+            errors.add("server version is " + serverVersion + ", below " + LOWEST_VERSION
                     + ", the lowest that etcd members work with");
         }
         if (serverVersion.isBefore(minClusterVersion)) {
-            mistakes.add("minimum cluster version is " + minClusterVersion + ", above the server version, "
+            errors.add("minimum cluster version is " + minClusterVersion + ", above the server version, "
                     + serverVersion + ": members with these versions would refuse each other");
         }
     }
 
-    private static void range(List<String> mistakes, String what, long value, long min, long max) {
+    private static void range(List<String> errors, String what, long value, long min, long max) {
         if (value < min || value > max) {
-            mistakes.add(what + " is " + value + ", not in " + min + " to " + max);
+            errors.add(what + " is " + value + ", not in " + min + " to " + max);
         }
     }
 
-    private static void range(List<String> mistakes, String what, Duration value) {
+    private static void range(List<String> errors, String what, Duration value) {
         if (value.compareTo(SHORTEST) < 0 || value.compareTo(LONGEST) > 0) {
-            mistakes.add(what + " is " + value + ", not in " + SHORTEST + " to " + LONGEST);
+            errors.add(what + " is " + value + ", not in " + SHORTEST + " to " + LONGEST);
         }
     }
 
-    private static void atMost(List<String> mistakes, String what, Duration value, String limitName, Duration limit) {
+    private static void atMost(List<String> errors, String what, Duration value, String limitName, Duration limit) {
         if (value.compareTo(limit) > 0) {
-            mistakes.add(what + " is " + value + ", above " + limitName + ", " + limit);
+            errors.add(what + " is " + value + ", above " + limitName + ", " + limit);
         }
     }
 
@@ -378,7 +378,7 @@ public record TransportConfig(
          * Makes the configuration, which its constructor checks.
          *
          * @throws IllegalArgumentException if anything is out of its range, or a file cannot be used; its message names
-         *     every mistake
+         *     every error
          */
         public TransportConfig build() {
             return new TransportConfig(

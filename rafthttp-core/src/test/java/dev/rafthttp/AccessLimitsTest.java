@@ -15,7 +15,7 @@ class AccessLimitsTest {
     }
 
     @Test
-    void shouldNameEveryMistake() {
+    void shouldNameEveryError() {
         assertThatThrownBy(() -> new AccessLimits(15, 7, Duration.ZERO, -1, -1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("connections 15: expected at least 16; connections per member 7: expected at least 8;"

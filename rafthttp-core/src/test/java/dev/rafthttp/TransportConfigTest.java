@@ -66,72 +66,72 @@ class TransportConfigTest {
                 .hasRootCauseMessage("transport configuration: queue messages is 0, not in 1 to 1048576");
     }
 
-    static Stream<Arguments> mistakes() {
+    static Stream<Arguments> errors() {
         Duration second = Duration.ofSeconds(1);
         Duration tooLong = Duration.ofDays(366);
         return Stream.of(
-                mistake(
+                error(
                         b -> b.serverVersion(new ServerVersion(2, 4, 0)).minClusterVersion(new ServerVersion(2, 0, 0)),
                         "server version is 2.4.0, below 3.0.0, the lowest that etcd members work with"),
-                mistake(
+                error(
                         b -> b.minClusterVersion(new ServerVersion(3, 7, 0)),
                         "minimum cluster version is 3.7.0, above the server version, 3.6.0: members with these versions"
                                 + " would refuse each other"),
-                mistake(b -> b.queue(0, 1), "queue messages is 0, not in 1 to 1048576"),
-                mistake(b -> b.queue(1 << 21, 1), "queue messages is 2097152, not in 1 to 1048576"),
-                mistake(b -> b.queue(1, 0), "queue bytes is 0, not in 1 to 549755813888"),
-                mistake(b -> b.pipeline(0, 1), "pipeline posts in flight is 0, not in 1 to 64"),
-                mistake(b -> b.pipeline(65, 1), "pipeline posts in flight is 65, not in 1 to 64"),
-                mistake(b -> b.pipeline(1, 0), "pipeline queue is 0, not in 1 to 1048576"),
-                mistake(b -> b.maxMessageBytes(1023), "max message bytes is 1023, not in 1024 to 1073741824"),
-                mistake(b -> b.maxPostBytes(1023), "max post bytes is 1023, not in 1024 to 1073741824"),
-                mistake(b -> b.remotes(RemotePolicy.DENY, -1), "max remotes is -1, not in 0 to 65536"),
-                mistake(
+                error(b -> b.queue(0, 1), "queue messages is 0, not in 1 to 1048576"),
+                error(b -> b.queue(1 << 21, 1), "queue messages is 2097152, not in 1 to 1048576"),
+                error(b -> b.queue(1, 0), "queue bytes is 0, not in 1 to 549755813888"),
+                error(b -> b.pipeline(0, 1), "pipeline posts in flight is 0, not in 1 to 64"),
+                error(b -> b.pipeline(65, 1), "pipeline posts in flight is 65, not in 1 to 64"),
+                error(b -> b.pipeline(1, 0), "pipeline queue is 0, not in 1 to 1048576"),
+                error(b -> b.maxMessageBytes(1023), "max message bytes is 1023, not in 1024 to 1073741824"),
+                error(b -> b.maxPostBytes(1023), "max post bytes is 1023, not in 1024 to 1073741824"),
+                error(b -> b.remotes(RemotePolicy.DENY, -1), "max remotes is -1, not in 0 to 65536"),
+                error(
                         b -> b.linkHeartbeatInterval(Duration.ZERO),
                         "link heartbeat interval is PT0S, not in PT0.001S to PT8760H"),
-                mistake(
+                error(
                         b -> b.linkHeartbeatInterval(Duration.ofNanos(1)),
                         "link heartbeat interval is PT0.000000001S, not in PT0.001S to PT8760H"),
-                mistake(
+                error(
                         b -> b.linkHeartbeatInterval(second),
                         "link heartbeat interval is PT1S, above half the stream timeout, PT0.75S"),
-                mistake(b -> b.streamTimeout(tooLong), "stream timeout is PT8784H, not in PT0.001S to PT8760H"),
-                mistake(
+                error(b -> b.streamTimeout(tooLong), "stream timeout is PT8784H, not in PT0.001S to PT8760H"),
+                error(
                         b -> b.streamTimeout(Duration.ofSeconds(Long.MAX_VALUE)),
                         "stream timeout is PT2562047788015215H30M7S, not in PT0.001S to PT8760H"),
-                mistake(
+                error(
                         b -> b.acknowledgements(Duration.ZERO, second),
                         "acknowledgement interval is PT0S, not in PT0.001S to PT8760H;"
                                 + " idle acknowledgement interval is PT1S, above half the stream timeout, PT0.75S"),
-                mistake(
+                error(
                         b -> b.acknowledgements(second.dividedBy(5), second.dividedBy(10)),
                         "acknowledgement interval is PT0.2S, above the idle acknowledgement interval, PT0.1S"),
-                mistake(b -> b.dialTimeout(second.negated()), "dial timeout is PT-1S, not in PT0.001S to PT8760H"),
-                mistake(
+                error(b -> b.dialTimeout(second.negated()), "dial timeout is PT-1S, not in PT0.001S to PT8760H"),
+                error(
                         b -> b.redial(second, second.dividedBy(2), second),
                         "redial minimum is PT1S, above the redial maximum, PT0.5S"),
-                mistake(
+                error(
                         b -> b.redial(second, second, Duration.ZERO),
                         "redial after refusal is PT0S, not in PT0.001S to PT8760H"),
-                mistake(b -> b.probeInterval(Duration.ZERO), "probe interval is PT0S, not in PT0.001S to PT8760H"),
-                mistake(b -> b.closeTimeout(Duration.ZERO), "close timeout is PT0S, not in PT0.001S to PT8760H"),
-                mistake(
+                error(b -> b.probeInterval(Duration.ZERO), "probe interval is PT0S, not in PT0.001S to PT8760H"),
+                error(b -> b.closeTimeout(Duration.ZERO), "close timeout is PT0S, not in PT0.001S to PT8760H"),
+                error(
                         b -> b.peerUrls(List.of(URI.create("ftp://a:1"))),
                         "peer URL \"ftp://a:1\" is not of the form http://host:port or https://host:port:"
                                 + " its scheme is neither http nor https"));
     }
 
     @ParameterizedTest
-    @MethodSource("mistakes")
+    @MethodSource("errors")
     void shouldNameTheValueAndTheLimitWhenAValueIsOutOfItsRange(
-            UnaryOperator<TransportConfig.Builder> changes, String mistake) {
+            UnaryOperator<TransportConfig.Builder> changes, String error) {
         assertThatThrownBy(() -> build(changes))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("transport configuration: " + mistake);
+                .hasMessage("transport configuration: " + error);
     }
 
     @Test
-    void shouldNameEveryMistakeAtOnce() {
+    void shouldNameEveryErrorAtOnce() {
         assertThatThrownBy(() -> build(b -> b.queue(0, 0).pipeline(0, 0)))
                 .hasMessage("transport configuration: queue messages is 0, not in 1 to 1048576;"
                         + " queue bytes is 0, not in 1 to 549755813888;"
@@ -157,7 +157,7 @@ class TransportConfigTest {
         assertThat(config.streamTimeout()).isEqualTo(year);
     }
 
-    private static Arguments mistake(UnaryOperator<TransportConfig.Builder> changes, String message) {
+    private static Arguments error(UnaryOperator<TransportConfig.Builder> changes, String message) {
         return Arguments.of(changes, message);
     }
 

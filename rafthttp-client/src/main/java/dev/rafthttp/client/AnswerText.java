@@ -3,7 +3,7 @@ package dev.rafthttp.client;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The text of a refusal, collected from pieces of any size. Used only by the thread that reads the answer. */
+/** The text of a refusal, collected from pieces of any size. Used only by the thread that reads the response. */
 final class AnswerText {
     /**
      * A refusal of a member is shorter. A longer text, of a proxy for example, ends with the piece that exceeds this.

@@ -21,7 +21,7 @@ final class HttpPoster implements Poster {
     /** etcd's {@code ConnReadTimeout}: a connection that is silent for longer counts as dead. */
     private static final long IDLE_TIMEOUT_SECONDS = 5;
 
-    private static final int MAX_ANSWER_BYTES = 64 << 10;
+    private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
     private final HttpClient http;
     private final RequestHeaders headers;
@@ -49,7 +49,7 @@ final class HttpPoster implements Poster {
                 // At this event Jetty has a connection, and writes next.
                 .onRequestBegin(request -> outcome.begun())
                 .body(new BytesRequestContent(Protocol.PROTOBUF, message.toByteArray()))
-                .send(new BufferingResponseListener(MAX_ANSWER_BYTES) {
+                .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {
                         Response response = result.getResponse();

@@ -26,13 +26,13 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@code POST /raft/snapshot}, from the request's head to the answer.
+ * One {@code POST /raft/snapshot}, from the request's head to the response.
  *
  * <p>Jetty's threads call it. It ends exactly once, together with the exchange. A thread that ends the exchange early
  * first writes the cause to {@link #endCause}.
  */
 final class OutboundSnapshot extends BufferingResponseListener {
-    private static final int MAX_ANSWER_BYTES = 64 << 10;
+    private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
     private final MemberId peer;
     private final Message message;
@@ -57,7 +57,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
             Executor executor,
             Request request,
             Consumer<OutboundSnapshot> ended) {
-        super(MAX_ANSWER_BYTES);
+        super(MAX_RESPONSE_BYTES);
         this.peer = peer;
         this.message = message;
         this.delivery = delivery;
@@ -106,7 +106,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
         request.abort(cause);
     }
 
-    /** The whole answer has arrived. A refusal ends the body. A success must have come after the body. */
+    /** The whole response has arrived. A refusal ends the body. A success must have come after the body. */
     @Override
     public void onSuccess(Response response) {
         if (response.getStatus() != HttpStatus.NO_CONTENT_204) {
@@ -131,7 +131,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
         }
     }
 
-    /** Whether at least the head of an answer has arrived, and it is not a success. */
+    /** Whether at least the head of a response has arrived, and it is not a success. */
     private static boolean isRefusal(@Nullable Response response) {
         int status = response == null ? 0 : response.getStatus();
         return status >= HttpStatus.OK_200 && status != HttpStatus.NO_CONTENT_204;

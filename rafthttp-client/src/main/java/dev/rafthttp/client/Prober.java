@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class Prober {
     private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
 
-    private static final int MAX_ANSWER_BYTES = 4 << 10;
+    private static final int MAX_RESPONSE_BYTES = 4 << 10;
 
     /** WIRE: {@code {"OK":true,"Now":"2015-10-21T07:28:00.123456789Z"}}; a probe reads nothing else of the JSON. */
     private static final Pattern NOW = Pattern.compile("\"Now\"\\s*:\\s*\"([^\"]{1,64})\"");
@@ -88,7 +88,7 @@ final class Prober {
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
                 .timeout(interval, TimeUnit.NANOSECONDS)
-                .send(new BufferingResponseListener(MAX_ANSWER_BYTES) {
+                .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {
                         long roundTrip = Math.max(1, environment.scheduler().nanoTime() - start);

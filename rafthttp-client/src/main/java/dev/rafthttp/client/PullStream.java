@@ -34,11 +34,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * One stream of etcd's dialect, from the dial to the end: a {@code GET}, whose answer carries the peer's messages to
+ * One stream of etcd's dialect, from the dial to the end: a {@code GET}, whose response carries the peer's messages to
  * this member; the dialling half of etcd's {@code streamReader}.
  *
- * <p>Jetty's threads call it, one at a time for the answer. It does not hold them: until Raft has taken a message,
- * nothing more of the answer is read.
+ * <p>Jetty's threads call it, one at a time for the response. It does not hold them: until Raft has taken a message,
+ * nothing more of the response is read.
  */
 final class PullStream implements DialledStream, InboundStream, ContentReader.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(PullStream.class);
@@ -55,16 +55,16 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private final AbortableRequest request;
     private volatile @Nullable StreamReceiver accepted;
     private volatile @Nullable ContentReader reader;
-    private Content.@Nullable Source answer;
+    private Content.@Nullable Source reply;
 
     /** Whether the peer has answered that it writes the stream. */
     private volatile boolean granted;
 
-    /** Whether the answer is complete. The connection is then Jetty's again, and may carry another exchange. */
+    /** Whether the response is complete. The connection is then Jetty's again, and may carry another exchange. */
     private volatile boolean whole;
 
     /**
-     * @param turn completed when the stream before this one has ended. Nothing of the answer is read before. The peer
+     * @param turn completed when the stream before this one has ended. Nothing of the response is read before. The peer
      *     ends that stream when it has accepted this one
      */
     PullStream(
@@ -150,8 +150,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
     }
 
-    private ServerVersion checkedVersion(HttpFields answer) {
-        String text = answer.get(Protocol.SERVER_VERSION);
+    private ServerVersion checkedVersion(HttpFields reply) {
+        String text = reply.get(Protocol.SERVER_VERSION);
         ServerVersion theirs;
         try {
             theirs = text == null || text.isEmpty() ? ServerVersion.UNANNOUNCED : ServerVersion.parse(text);
@@ -168,8 +168,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     }
 
     private void read(Response response, Content.Source content) {
-        answer = content;
-        ContentReader begun = ContentReader.ofAnswer(content, environment.executor(), this);
+        reply = content;
+        ContentReader begun = ContentReader.ofResponse(content, environment.executor(), this);
         reader = begun;
         turn.whenComplete((ended, failure) -> {
             accept();
@@ -181,7 +181,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     public boolean bytes(ByteBuffer arrived) {
         StreamReceiver receiver = accepted;
         if (receiver == null) {
-            // The answer is a refusal, or the dial was given up before it.
+            // The response is a refusal, or the dial was given up before it.
             refusal.add(arrived);
             return true;
         }
@@ -227,7 +227,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
 
     @Override
     public void failed(Throwable cause) {
-        Content.Source content = answer;
+        Content.Source content = reply;
         if (content != null) {
             content.fail(cause);
         }

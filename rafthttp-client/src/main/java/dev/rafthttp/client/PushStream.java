@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One stream of the push dialect, from the dial to the end. This member's frames are the request's body, the peer's
- * acknowledgements are the answer's body.
+ * acknowledgements are the response's body.
  *
- * <p>Jetty's threads call it, one at a time for the answer. The lane's writer writes to its {@link DirectBody}. It ends exactly once.
+ * <p>Jetty's threads call it, one at a time for the response. The lane's writer writes to its {@link DirectBody}. It ends exactly once.
  */
 final class PushStream implements DialledStream {
     private static final Logger LOG = LoggerFactory.getLogger(PushStream.class);
@@ -126,7 +126,7 @@ final class PushStream implements DialledStream {
     }
 
     /**
-     * The peer ended its answer: a refusal is complete, or the peer ends the stream, perhaps because we have finished
+     * The peer ended its response: a refusal is complete, or the peer ends the stream, perhaps because we have finished
      * it.
      */
     private void answerEnded(Response response) {

@@ -30,7 +30,7 @@ import org.eclipse.jetty.http.HttpStatus;
 final class RefusedAnswer {
     private static final int SHOWN_CHARACTERS = 200;
 
-    /** The headers that say how an answer came over its connection. They are not part of what the peer says. */
+    /** The headers that say how a response came over its connection. They are not part of what the peer says. */
     private static final Set<HttpHeader> OF_ONE_HOP = EnumSet.of(
             HttpHeader.CONNECTION,
             HttpHeader.KEEP_ALIVE,
@@ -43,7 +43,7 @@ final class RefusedAnswer {
     private RefusedAnswer() {}
 
     /**
-     * @param body the text of the answer, possibly empty
+     * @param body the text of the response, possibly empty
      * @param clusterId the peer's {@code X-Etcd-Cluster-ID}, or empty
      */
     static RaftTransportException of(Asked asked, MemberId peer, URI url, int status, String body, String clusterId) {
@@ -68,12 +68,12 @@ final class RefusedAnswer {
         };
     }
 
-    /** @param body the text of the answer, possibly empty */
+    /** @param body the text of the response, possibly empty */
     static RaftTransportException ofPost(MemberId peer, URI url, Response response, String body) {
         return of(Asked.POST, peer, url, response.getStatus(), body, cluster(response));
     }
 
-    /** @param body the text of the answer, possibly empty */
+    /** @param body the text of the response, possibly empty */
     static RaftTransportException ofStream(MemberId peer, URI url, Response response, String body) {
         RaftTransportException refusal = of(Asked.STREAM, peer, url, response.getStatus(), body, cluster(response));
         refusal.initCause(new RefusingAnswer(response.getStatus(), headers(response), body));
@@ -94,7 +94,7 @@ final class RefusedAnswer {
         return cluster == null ? "" : cluster;
     }
 
-    /** Why a stream was not accepted, with or without an answer. */
+    /** Why a stream was not accepted, with or without a response. */
     static RaftTransportException ofStream(MemberId peer, URI url, Result result, AnswerText body) {
         Response response = result.getResponse();
         if (response != null && response.getStatus() != 0 && response.getStatus() != HttpStatus.OK_200) {

@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>In the push dialect this member first probes the peer over a new connection, in its own name. If the peer
  *       accepts the certificate, this member ends the body of the stream after the last message that it has written.
- *       The peer takes all of it, and ends its answer. Then the next stream is dialled, over the new connection.
+ *       The peer takes all of it, and ends its response. Then the next stream is dialled, over the new connection.
  *       Messages wait meanwhile.
  *   <li>In etcd's dialect only the peer can end its stream without a loss, and it does so when it accepts another one.
  *       So this member dials the other stream first, and reads the old one to its end before it reads the new one.
@@ -72,7 +72,7 @@ final class StreamDialer implements DialledStream.Listener {
     private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final CompletionStage<Void> AT_ONCE = CompletableFuture.completedStage(null);
-    /** Lines per outage. More reasons tell nothing new, and a peer may word each of its answers in another way. */
+    /** Lines per outage. More reasons tell nothing new, and a peer may word each of its responses in another way. */
     private static final int MAX_LOGGED_REFUSALS = 6;
 
     private static final Pattern MILLIS = Pattern.compile("\\d+ ms");
@@ -375,7 +375,7 @@ final class StreamDialer implements DialledStream.Listener {
                 .path(Protocol.PROBING_PATH)
                 .headers(headers)
                 .timeout(environment.config().dialTimeout().toMillis(), TimeUnit.MILLISECONDS)
-                .onResponseContent((answer, content) -> refusal.add(content))
+                .onResponseContent((response, content) -> refusal.add(content))
                 .send(result -> {
                     if (result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200) {
                         successor.set(() -> idle(0));

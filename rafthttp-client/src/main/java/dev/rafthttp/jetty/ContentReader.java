@@ -95,11 +95,11 @@ public final class ContentReader {
     }
 
     /**
-     * Does what the constructor does, for the body of an answer in Jetty's client. Any thread may abort that exchange.
+     * Does what the constructor does, for the body of a response in Jetty's client. Any thread may abort that exchange.
      * Jetty lets an abort wait for a callback, but not for a read outside of one. So this reader reads only in
      * callbacks; docs/adr/0034.
      */
-    public static ContentReader ofAnswer(Content.Source source, Executor executor, Sink sink) {
+    public static ContentReader ofResponse(Content.Source source, Executor executor, Sink sink) {
         return new ContentReader(source, executor, sink, true);
     }
 

@@ -17,7 +17,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
 /**
  * The rest of a body whose request was answered before its end. It is read and discarded until the sender has sent it
  * all, or has closed the connection, or the time is over. If a connection were closed with unread bytes, it would be
- * reset, and a client that writes its whole body before it reads would lose the answer.
+ * reset, and a client that writes its whole body before it reads would lose the response.
  *
  * <p>Holds no thread while nothing arrives. Ends the exchange once, and only on the thread that reads. Jetty
  * itself reads when an exchange ends. If another thread read at that moment, a buffer would return to the pool twice, and
@@ -38,7 +38,7 @@ public final class RestOfBody implements ContentReader.Sink {
     private final AtomicBoolean isOver = new AtomicBoolean();
 
     /**
-     * Makes a sink for a body that is being read already. Call after the answer was written.
+     * Makes a sink for a body that is being read already. Call after the response was written.
      *
      * @param connection closed when the time is over, so that the reader fails
      * @param exchange ended when nothing more is read
@@ -49,20 +49,20 @@ public final class RestOfBody implements ContentReader.Sink {
     }
 
     /**
-     * Prepares an answer that comes before the end of the body, if there is a body: the connection is closed after the
+     * Prepares a response that comes before the end of the body, if there is a body: the connection is closed after the
      * answer.
      *
      * @param request the headers of the request
-     * @param answer the headers of the answer, which has not been written
-     * @param body must have no other reader once the answer has been written
+     * @param response the headers of the response, which has not been written
+     * @param body must have no other reader once the response has been written
      * @param connection closed when the time is over
      * @param executor takes over from the selector's thread if a body never pauses
      * @param scheduler measures the 30 seconds
-     * @return to be called when the answer has been written: reads the rest of the body, and then ends the exchange
+     * @return to be called when the response has been written: reads the rest of the body, and then ends the exchange
      */
     public static Callback lingering(
             HttpFields request,
-            HttpFields.Mutable answer,
+            HttpFields.Mutable response,
             Content.Source body,
             Closeable connection,
             Executor executor,
@@ -71,7 +71,7 @@ public final class RestOfBody implements ContentReader.Sink {
         if (!isAnnounced(request)) {
             return exchange;
         }
-        answer.put(HttpHeader.CONNECTION, "close");
+        response.put(HttpHeader.CONNECTION, "close");
         return Callback.from(() -> discard(body, connection, executor, scheduler, exchange), exchange::failed);
     }
 
@@ -81,7 +81,7 @@ public final class RestOfBody implements ContentReader.Sink {
     }
 
     /**
-     * Reads a body {@linkplain #readSlowly slowly}, for at most 30 seconds, and then ends the exchange. Call after the answer was
+     * Reads a body {@linkplain #readSlowly slowly}, for at most 30 seconds, and then ends the exchange. Call after the response was
      * written.
      */
     public static void discard(
@@ -161,7 +161,7 @@ public final class RestOfBody implements ContentReader.Sink {
         }
     }
 
-    /** The answer has been written. Only the end of the exchange remains to be told. */
+    /** The response has been written. Only the end of the exchange remains to be told. */
     @Override
     public void failed(Throwable cause) {
         if (isOver.compareAndSet(false, true)) {

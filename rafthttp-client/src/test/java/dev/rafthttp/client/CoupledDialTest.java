@@ -64,7 +64,7 @@ class CoupledDialTest {
     }
 
     private void answerMessageStream(String bytes) {
-        peer.answer(PULL_MESSAGE, bytes);
+        peer.respond(PULL_MESSAGE, bytes);
     }
 
     @Test
@@ -77,11 +77,11 @@ class CoupledDialTest {
     @Test
     void shouldTellOfTheStreamBeforeItsFirstByteWhenItIsAccepted() throws IOException {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
 
         awaitEvents("opened message INBOUND");
         assertThat(dials()).isEqualTo(1);
-        answer.send(ScriptedAnswer.frames(Lane.MESSAGE, List.of(fromPeer(heartbeat(1)))));
+        response.send(ScriptedResponse.frames(Lane.MESSAGE, List.of(fromPeer(heartbeat(1)))));
         await().until(() -> raft.processed().size() == 1);
         awaitEvents("opened message INBOUND");
     }
@@ -89,7 +89,7 @@ class CoupledDialTest {
     @Test
     void shouldTellOnceAndDialNoMoreWhenThePeerEndsTheStream() throws IOException {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        peer.awaitAnswer(Lane.MESSAGE).end();
+        peer.awaitResponse(Lane.MESSAGE).end();
 
         awaitEvents("opened message INBOUND", "closed message INBOUND");
         await().during(Duration.ofMillis(300)).until(() -> dials() == 1);
@@ -99,12 +99,12 @@ class CoupledDialTest {
     @Test
     void shouldTellOnceWithItsCauseWhenTheStreamIsClosed() {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
         manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
         awaitEvents("opened message INBOUND", "closed message INBOUND");
         assertThat(coupler.causes()).containsExactly(BECAUSE);
         assertThat(dials()).isEqualTo(1);
@@ -114,8 +114,8 @@ class CoupledDialTest {
     void shouldLeaveTheOtherLaneWhenOneIsClosed() {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
         manager.streams().dial(REMOTE, StreamType.MSGAPP);
-        ScriptedAnswer message = peer.awaitAnswer(Lane.MESSAGE);
-        ScriptedAnswer msgApp = peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
+        ScriptedResponse msgApp = peer.awaitResponse(Lane.MSGAPP);
         await().until(() -> coupler.events().size() == 2);
 
         manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
@@ -129,7 +129,7 @@ class CoupledDialTest {
     @Test
     void shouldDialAfterTheEndWhenItIsAskedToWhileThereIsAStream() throws IOException {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        ScriptedAnswer first = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse first = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
@@ -137,7 +137,7 @@ class CoupledDialTest {
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
         first.end();
 
-        peer.awaitAnswer(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND", "closed message INBOUND", "opened message INBOUND");
         await().during(Duration.ofMillis(200)).until(() -> dials() == 2);
     }
@@ -146,7 +146,7 @@ class CoupledDialTest {
     void shouldDialAgainWhenItIsAskedToWhileTheStreamIsClosing() {
         coupler.onClosed(() -> manager.streams().dial(REMOTE, StreamType.MESSAGE));
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        peer.awaitAnswer(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
         for (int i = 1; i <= 20; i++) {
@@ -154,7 +154,7 @@ class CoupledDialTest {
             await().pollInterval(Duration.ofMillis(1))
                     .until(() -> coupler.events().size() == opened);
             manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
-            peer.awaitAnswer(Lane.MESSAGE);
+            peer.awaitResponse(Lane.MESSAGE);
         }
 
         assertThat(coupler.events()).doesNotContain("refused message");
@@ -164,14 +164,14 @@ class CoupledDialTest {
     @Test
     void shouldTellThatTheDialIsGivenUpWhenItWaitsAndTheStreamIsClosed() {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
 
         manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
         await().untilAsserted(() -> assertThat(coupler.events())
                 .containsExactlyInAnyOrder("opened message INBOUND", "refused message", "closed message INBOUND"));
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
@@ -239,12 +239,12 @@ class CoupledDialTest {
     @Test
     void shouldTellOfTheEndWhenThePeerIsRemoved() {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
         manager.removePeer(REMOTE);
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
         awaitEvents("opened message INBOUND", "closed message INBOUND");
     }
 }

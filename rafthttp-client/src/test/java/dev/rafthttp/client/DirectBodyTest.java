@@ -62,7 +62,7 @@ class DirectBodyTest {
     @ParameterizedTest
     @CsvSource({"1, 1", "15, f", "16, 10", "255, ff", "256, 100", "43981, abcd", "131072, 20000"})
     void shouldWriteEachPieceAsAWholeChunk(int size, String digits) throws Exception {
-        answer("100 Continue");
+        respond("100 Continue");
         String data = "x".repeat(size);
         String chunk = digits + "\r\n" + data + "\r\n";
 
@@ -76,7 +76,7 @@ class DirectBodyTest {
 
     @Test
     void shouldEndTheRequestProperlyAndNotForAPieceWithoutBytes() throws Exception {
-        answer("100 Continue");
+        respond("100 Continue");
         assertThat(write("")).succeedsWithin(PATIENCE);
         assertThat(write("abc")).succeedsWithin(PATIENCE);
 
@@ -84,7 +84,7 @@ class DirectBodyTest {
 
         String expected = "3\r\nabc\r\n0\r\n\r\n";
         assertThat(received(expected.length())).isEqualTo(expected);
-        answer("204 No Content");
+        respond("204 No Content");
         assertThat(result.get(PATIENCE.toSeconds(), SECONDS).getFailure()).isNull();
     }
 
@@ -93,7 +93,7 @@ class DirectBodyTest {
         CompletableFuture<Void> written = write("abc");
         assertThat(written).isNotDone();
 
-        answer("100 Continue");
+        respond("100 Continue");
 
         assertThat(received(8)).isEqualTo("3\r\nabc\r\n");
         assertThat(written).succeedsWithin(PATIENCE);
@@ -116,7 +116,7 @@ class DirectBodyTest {
 
     @Test
     void shouldFailAWriteUnderWayWhenItIsClosed() throws Exception {
-        answer("100 Continue");
+        respond("100 Continue");
         assertThat(write("abc")).succeedsWithin(PATIENCE);
         CompletableFuture<Void> underWay = write(ByteBuffer.allocate(TOO_MANY_BYTES));
         assertThat(underWay).isNotDone();
@@ -146,7 +146,7 @@ class DirectBodyTest {
         return written;
     }
 
-    private void answer(String status) throws IOException {
+    private void respond(String status) throws IOException {
         server.getOutputStream().write(("HTTP/1.1 " + status + "\r\n\r\n").getBytes(US_ASCII));
     }
 

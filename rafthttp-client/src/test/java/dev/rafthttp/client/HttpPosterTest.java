@@ -116,7 +116,7 @@ class HttpPosterTest {
 
     @Test
     void shouldCountDroppedWhenThePeerRefuses() {
-        peer.answer(POST, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 5\r\n\r\nsorry");
+        peer.respond(POST, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 5\r\n\r\nsorry");
         start(config(), peer.url());
 
         manager.send(heartbeat(1));
@@ -128,7 +128,7 @@ class HttpPosterTest {
     }
 
     @Test
-    void shouldCountInDoubtWhenNoAnswerComes() {
+    void shouldCountInDoubtWhenNoResponseComes() {
         peer.on(POST, (head, in, out) -> {
             head.readBody(in);
             throw new SocketException("crash");
@@ -155,7 +155,7 @@ class HttpPosterTest {
     }
 
     /**
-     * Until the post's connection has been idle for its 5 s: a close by the peer might destroy its answer on the way.
+     * Until the post's connection has been idle for its 5 s: a close by the peer might destroy its response on the way.
      */
     @Test
     void shouldCountRefusedWhenThePeerDoesNotReadTheWholeBody() {
@@ -184,8 +184,8 @@ class HttpPosterTest {
                 "HTTP/1.1 307 Temporary Redirect\r\nLocation: http://127.0.0.1:9/raft\r\nContent-Length: 0\r\n\r\n",
                 "HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n",
             })
-    void shouldGoOnPostingWhenAnswersAreOdd(String answer) {
-        peer.answer(POST, answer);
+    void shouldGoOnPostingWhenAnswersAreOdd(String response) {
+        peer.respond(POST, response);
         start(config(), peer.url());
 
         for (int sent = 1; sent <= 5; sent++) {
@@ -197,7 +197,7 @@ class HttpPosterTest {
 
     @Test
     void shouldPostToTheNextUrlWhenOneFails() {
-        peer.answer(POST, NO_CONTENT);
+        peer.respond(POST, NO_CONTENT);
         manager = Transports.started(config(), reports, NOWHERE, peer.url());
         await().until(() -> !peer.heads(ScriptedPeer.STREAM_MESSAGE).isEmpty());
 
@@ -209,7 +209,7 @@ class HttpPosterTest {
 
     @Test
     void shouldReportFinishOnceWhenASnapshotIsTaken() {
-        peer.answer(POST, NO_CONTENT);
+        peer.respond(POST, NO_CONTENT);
         start(config(), peer.url());
 
         manager.send(snapshot(1));
@@ -221,7 +221,7 @@ class HttpPosterTest {
 
     @Test
     void shouldReportFailureOnceWhenASnapshotIsRefused() {
-        peer.answer(POST, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
+        peer.respond(POST, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config(), peer.url());
 
         manager.send(snapshot(1));

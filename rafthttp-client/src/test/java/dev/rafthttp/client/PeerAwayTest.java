@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.PeerEnvironment;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

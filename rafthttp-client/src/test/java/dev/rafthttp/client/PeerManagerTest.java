@@ -19,12 +19,12 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.PeerMetrics;
 import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -197,8 +197,8 @@ class PeerManagerTest {
 
     @Test
     void shouldCloseEveryConnectionWhenThePeerIsRemoved() {
-        peer.answer(POST, NO_CONTENT);
-        peer.answer(ScriptedPeer.PROBE, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+        peer.respond(POST, NO_CONTENT);
+        peer.respond(ScriptedPeer.PROBE, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
         configure(config().probeInterval(Duration.ofMillis(100)));
         startAttached();
         manager.send(snapshot(1));
@@ -252,7 +252,7 @@ class PeerManagerTest {
 
     @Test
     void shouldReachARemoteByThePipelineOnly() {
-        peer.answer(POST, NO_CONTENT);
+        peer.respond(POST, NO_CONTENT);
         peer.acceptStreams();
         manager.start();
         manager.addRemote(REMOTE, List.of(peer.url()));
@@ -427,7 +427,7 @@ class PeerManagerTest {
     @Test
     void shouldDropASnapshotAndStartAsEverWhenItIsSentBeforeTheStart() {
         peer.acceptStreams();
-        peer.answer(POST, NO_CONTENT);
+        peer.respond(POST, NO_CONTENT);
         configure(config().probeInterval(Duration.ofMillis(100)));
         manager.addPeer(REMOTE, List.of(peer.url()));
 

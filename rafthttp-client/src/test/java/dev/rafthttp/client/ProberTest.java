@@ -29,8 +29,8 @@ class ProberTest extends DialFixture {
         start(config().probeInterval(Duration.ofMillis(200)), peer.url());
     }
 
-    private void answer(String body) {
-        peer.answer(PROBE, ok("application/json", body));
+    private void respond(String body) {
+        peer.respond(PROBE, ok("application/json", body));
     }
 
     private static String ok(String type, String body) {
@@ -94,7 +94,7 @@ class ProberTest extends DialFixture {
                 "{\"OK\":true,\"Now\":",
             })
     void shouldCountAsHealthyWithUnknownClockWhenTheTimeCannotBeRead(String body) {
-        answer(body);
+        respond(body);
         start();
 
         assertThat(awaitHealthyProbe().clockDifferenceNanos()).isZero();
@@ -104,7 +104,7 @@ class ProberTest extends DialFixture {
     @ParameterizedTest
     @ValueSource(strings = {"0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "-999999999-01-01T00:00:00Z"})
     void shouldGoOnProbingWhenTheirTimeIsBeyondWhatNanosecondsCanTell(String now) {
-        answer("{\"OK\":true,\"Now\":\"" + now + "\"}");
+        respond("{\"OK\":true,\"Now\":\"" + now + "\"}");
         start();
 
         awaitMoreProbes(3);
@@ -113,8 +113,8 @@ class ProberTest extends DialFixture {
     }
 
     @Test
-    void shouldGoOnProbingWhenTheAnswerNamesNoKnownCharset() {
-        peer.answer(PROBE, ok("application/json; charset=no-such-charset", "{\"OK\":true}"));
+    void shouldGoOnProbingWhenTheResponseNamesNoKnownCharset() {
+        peer.respond(PROBE, ok("application/json; charset=no-such-charset", "{\"OK\":true}"));
         start();
 
         awaitMoreProbes(3);
@@ -123,7 +123,7 @@ class ProberTest extends DialFixture {
     @ParameterizedTest
     @ValueSource(ints = {404, 500, 503, 204, 307})
     void shouldCountAsUnhealthyWhenTheStatusIsNot200(int status) {
-        peer.answer(PROBE, "HTTP/1.1 " + status + " No\r\n" + (status == 204 ? "" : "Content-Length: 0\r\n") + "\r\n");
+        peer.respond(PROBE, "HTTP/1.1 " + status + " No\r\n" + (status == 204 ? "" : "Content-Length: 0\r\n") + "\r\n");
         start();
 
         assertThat(awaitProbe()).isEqualTo(new ProbeStatus(false, 0, 0));
@@ -145,10 +145,10 @@ class ProberTest extends DialFixture {
 
     @Test
     void shouldLogOnlyChangesWhenThePeerComesAndGoes() {
-        peer.answer(PROBE, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
+        peer.respond(PROBE, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
         start();
         awaitMoreProbes(3);
-        answer("{\"OK\":true}");
+        respond("{\"OK\":true}");
         awaitHealthyProbe();
         awaitMoreProbes(2);
 
@@ -164,7 +164,7 @@ class ProberTest extends DialFixture {
 
     @Test
     void shouldProbeNoMoreWhenThePeerIsRemoved() {
-        answer("{\"OK\":true}");
+        respond("{\"OK\":true}");
         start();
         awaitMoreProbes(1);
 

@@ -38,8 +38,8 @@ class PullRefusalTest extends DialFixture {
     }
 
     private void answerStreams(String bytes) {
-        peer.answer(PULL_MSGAPP, bytes);
-        peer.answer(PULL_MESSAGE, bytes);
+        peer.respond(PULL_MSGAPP, bytes);
+        peer.respond(PULL_MESSAGE, bytes);
     }
 
     private void awaitOneDialOfEachLane() {
@@ -109,7 +109,7 @@ class PullRefusalTest extends DialFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"SSH-2.0-OpenSSH_9.2\r\n\r\n", "\r\n", "HTTP/9.9 200 OK\r\n\r\n", "HTTP/1.1 two\r\n\r\n"})
-    void shouldDialAgainWhenTheAnswerIsNoHttp(String garbage) {
+    void shouldDialAgainWhenTheResponseIsNoHttp(String garbage) {
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             peer.on(request, (head, in, out) -> {
                 out.write(RequestHead.ascii(garbage));
@@ -130,14 +130,14 @@ class PullRefusalTest extends DialFixture {
         "'X-Server-Version: 2.3.8\r\n', 'has version 2.3.8, below this member''s minimum 3.0.0'",
         "'X-Server-Version: three\r\n', 'answers with version \"three\", which is not major.minor.patch'",
     })
-    void shouldReadNothingAndDialSlowlyWhenTheVersionOfTheAnswerIsWrong(String field, String logged) {
+    void shouldReadNothingAndDialSlowlyWhenTheVersionOfTheResponseIsWrong(String field, String logged) {
         AtomicInteger hungUp = new AtomicInteger();
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
             peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (head, in, out) -> {
                 out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\n" + field + "Transfer-Encoding: chunked\r\n\r\n"));
                 // That none of it reaches Raft, Reports sees to.
-                new ScriptedAnswer(in, out)
-                        .send(ScriptedAnswer.frames(lane, List.of(Transports.fromPeer(heartbeat(1)))));
+                new ScriptedResponse(in, out)
+                        .send(ScriptedResponse.frames(lane, List.of(Transports.fromPeer(heartbeat(1)))));
                 in.transferTo(OutputStream.nullOutputStream());
                 hungUp.incrementAndGet();
             });
@@ -152,7 +152,7 @@ class PullRefusalTest extends DialFixture {
     }
 
     @Test
-    void shouldReadWhenTheVersionOfTheAnswerIsNewer() throws IOException {
+    void shouldReadWhenTheVersionOfTheResponseIsNewer() throws IOException {
         peer.on(PULL_MESSAGE, (head, in, out) -> {
             out.write(RequestHead.ascii(
                     "HTTP/1.1 200 OK\r\nX-Server-Version: 4.1.0-alpha.0\r\nTransfer-Encoding: chunked\r\n\r\n"));
@@ -168,8 +168,8 @@ class PullRefusalTest extends DialFixture {
         peer.writeStreams(LOCAL.toString());
         start(pullConfig(), NOWHERE, peer.url());
 
-        peer.awaitAnswer(Lane.MESSAGE);
-        peer.awaitAnswer(Lane.MSGAPP);
+        peer.awaitResponse(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MSGAPP);
     }
 
     @Test
@@ -178,8 +178,8 @@ class PullRefusalTest extends DialFixture {
         try (ScriptedPeer other = ScriptedPeer.listening().writeStreams(LOCAL.toString())) {
             start(pullConfig(), peer.url(), other.url());
 
-            other.awaitAnswer(Lane.MESSAGE);
-            other.awaitAnswer(Lane.MSGAPP);
+            other.awaitResponse(Lane.MESSAGE);
+            other.awaitResponse(Lane.MSGAPP);
             manager.close();
         }
     }
@@ -205,9 +205,9 @@ class PullRefusalTest extends DialFixture {
     @Test
     void shouldPostWhenThePeerDoesNotAskForOurMessages() {
         peer.writeStreams(LOCAL.toString());
-        peer.answer(POST, "HTTP/1.1 204 No Content\r\n\r\n");
+        peer.respond(POST, "HTTP/1.1 204 No Content\r\n\r\n");
         start(pullConfig(), peer.url());
-        peer.awaitAnswer(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MESSAGE);
 
         manager.send(heartbeat(1));
 

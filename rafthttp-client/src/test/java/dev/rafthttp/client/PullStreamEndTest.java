@@ -14,9 +14,9 @@ import static org.awaitility.Awaitility.await;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Lane;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
@@ -59,11 +59,11 @@ class PullStreamEndTest {
     }
 
     private static byte[] frames(Lane lane, Message... messages) {
-        return ScriptedAnswer.frames(lane, List.of(messages));
+        return ScriptedResponse.frames(lane, List.of(messages));
     }
 
     private static byte[] heartbeats(long... commits) {
-        return ScriptedAnswer.frames(
+        return ScriptedResponse.frames(
                 Lane.MESSAGE,
                 Arrays.stream(commits)
                         .mapToObj(each -> fromPeer(heartbeat(each)))
@@ -82,9 +82,9 @@ class PullStreamEndTest {
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
     void shouldCutAndDialAgainWhenNoByteComes(Lane lane) {
         start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
-        ScriptedAnswer silent = peer.awaitAnswer(lane);
+        ScriptedResponse silent = peer.awaitResponse(lane);
 
-        peer.awaitAnswer(lane);
+        peer.awaitResponse(lane);
 
         await().until(silent::isClosed);
         assertThat(log.all())
@@ -100,14 +100,14 @@ class PullStreamEndTest {
                 new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
         // With the head, so that no stream is silent before.
         peer.on(PULL_MESSAGE, (head, in, out) -> {
-            ScriptedAnswer answer = new ScriptedAnswer(in, out);
+            ScriptedResponse response = new ScriptedResponse(in, out);
             byte[] beginning = beginnings.poll();
             if (beginning == null) {
-                answer.accept();
+                response.accept();
             } else {
-                answer.acceptWith(beginning);
+                response.acceptWith(beginning);
             }
-            answer.awaitEnd();
+            response.awaitEnd();
         });
 
         start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
@@ -119,12 +119,12 @@ class PullStreamEndTest {
     void shouldKeepTheStreamForLongerThanTheTimeoutWhenRaftHoldsItUp() throws Exception {
         holdUpCommit(1);
         start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-        answer.send(heartbeats(1, 2));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(heartbeats(1, 2));
         awaitHeld();
-        answer.send(heartbeats(3));
+        response.send(heartbeats(3));
 
-        await().during(TIMEOUT.multipliedBy(3).dividedBy(2)).until(() -> !answer.isClosed());
+        await().during(TIMEOUT.multipliedBy(3).dividedBy(2)).until(() -> !response.isClosed());
         raft.room().release();
 
         await().until(() -> raft.processed()
@@ -132,15 +132,15 @@ class PullStreamEndTest {
     }
 
     @Test
-    void shouldDialAgainAndKeepTheConnectionWhenThePeerEndsItsAnswer() throws IOException {
+    void shouldDialAgainAndKeepTheConnectionWhenThePeerEndsItsResponse() throws IOException {
         start(pullConfig());
-        ScriptedAnswer ended = peer.awaitAnswer(Lane.MESSAGE);
-        peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MSGAPP);
         ended.send(heartbeats(1));
 
         ended.end();
 
-        peer.awaitAnswer(Lane.MESSAGE).send(heartbeats(2));
+        peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
         await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)))));
         // Which of them carries the next stream, or whether it is a new one, is for Jetty's pool to say.
         assertThat(peer.open())
@@ -150,14 +150,14 @@ class PullStreamEndTest {
     }
 
     @Test
-    void shouldWarnAndDialAgainWhenTheAnswerEndsWithinAFrame() throws IOException {
+    void shouldWarnAndDialAgainWhenTheResponseEndsWithinAFrame() throws IOException {
         start(pullConfig());
-        ScriptedAnswer ended = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
         ended.send(new byte[5]);
 
         ended.end();
 
-        peer.awaitAnswer(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MESSAGE);
         assertThat(log.warnings())
                 .singleElement()
                 .satisfies(
@@ -168,13 +168,13 @@ class PullStreamEndTest {
     void shouldDialAgainWhenTheConnectionIsCut() throws IOException {
         start(pullConfig());
         byte[] frame = heartbeats(1);
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-        peer.awaitAnswer(Lane.MSGAPP);
-        answer.send(Arrays.copyOf(frame, frame.length - 1));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MSGAPP);
+        response.send(Arrays.copyOf(frame, frame.length - 1));
         peer.cut();
 
-        peer.awaitAnswer(Lane.MESSAGE).send(heartbeats(2));
-        peer.awaitAnswer(Lane.MSGAPP);
+        peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
+        peer.awaitResponse(Lane.MSGAPP);
 
         await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(2)))));
         assertThat(log.warnings()).isEmpty();
@@ -184,7 +184,7 @@ class PullStreamEndTest {
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
     void shouldWarnWhereAndDialAgainWhenAFrameIsCorrupt(Lane lane) throws IOException {
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(lane);
+        ScriptedResponse response = peer.awaitResponse(lane);
         byte[] sound = frames(lane, fromPeer(lane == Lane.MSGAPP ? app(1) : heartbeat(1)));
         byte[] corrupt = lane == Lane.MSGAPP
                 ? new byte[] {9}
@@ -193,12 +193,12 @@ class PullStreamEndTest {
                         .put((byte) 0x0f)
                         .put((byte) 0xff)
                         .array();
-        answer.send(sound);
-        answer.send(corrupt);
+        response.send(sound);
+        response.send(corrupt);
 
-        peer.awaitAnswer(lane);
+        peer.awaitResponse(lane);
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
         assertThat(raft.processed()).hasSize(1);
         assertThat(log.warnings())
                 .singleElement()
@@ -210,12 +210,12 @@ class PullStreamEndTest {
     @Test
     void shouldWarnOfTheLimitAndDialAgainWhenAFrameIsAboveIt() throws IOException {
         start(pullConfig().maxMessageBytes(1 << 10));
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-        answer.send(ByteBuffer.allocate(Long.BYTES).putLong(1 << 20).array());
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(ByteBuffer.allocate(Long.BYTES).putLong(1 << 20).array());
 
-        peer.awaitAnswer(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MESSAGE);
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
         assertThat(log.warnings())
                 .singleElement()
                 .satisfies(line -> assertThat(line).contains("peer b2", "1024", "1048576"));
@@ -224,9 +224,9 @@ class PullStreamEndTest {
     @Test
     void shouldDialAgainWhenTheChunkedCodingIsBroken() throws IOException {
         start(pullConfig());
-        peer.awaitAnswer(Lane.MESSAGE).sendRaw(RequestHead.ascii("no chunk\r\n"));
+        peer.awaitResponse(Lane.MESSAGE).sendRaw(RequestHead.ascii("no chunk\r\n"));
 
-        peer.awaitAnswer(Lane.MESSAGE).send(heartbeats(1));
+        peer.awaitResponse(Lane.MESSAGE).send(heartbeats(1));
 
         await().until(() -> raft.processed().size() == 1);
     }
@@ -234,11 +234,11 @@ class PullStreamEndTest {
     @Test
     void shouldBeginAtZeroWhenItDialsAgain() throws IOException {
         start(pullConfig());
-        ScriptedAnswer first = peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse first = peer.awaitResponse(Lane.MSGAPP);
         first.send(frames(Lane.MSGAPP, fromPeer(app(1)), fromPeer(app(2))));
         first.end();
 
-        ScriptedAnswer second = peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse second = peer.awaitResponse(Lane.MSGAPP);
         second.send(frames(Lane.MSGAPP, fromPeer(app(3)), fromPeer(app(4))));
 
         await().until(() -> raft.processed()
@@ -251,7 +251,7 @@ class PullStreamEndTest {
         ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
         peer.on(PULL_MESSAGE, (head, in, out) -> {
             dials.add(System.nanoTime());
-            out.write(RequestHead.ascii(ScriptedAnswer.ACCEPTED + "0\r\n\r\n"));
+            out.write(RequestHead.ascii(ScriptedResponse.ACCEPTED + "0\r\n\r\n"));
         });
         peer.on(PULL_MSGAPP, (head, in, out) -> {
             out.write(RequestHead.ascii("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n"));
@@ -313,13 +313,13 @@ class PullStreamEndTest {
     void shouldCutTheStreamAtOnceWhenThePeerIsRemovedWhileRaftHoldsAMessage() throws Exception {
         holdUpCommit(1);
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-        answer.send(heartbeats(1, 2));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(heartbeats(1, 2));
         awaitHeld();
 
         manager.removePeer(REMOTE);
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
         raft.room().release();
         await().until(() -> !raft.processed().isEmpty());
         assertThat(raft.processed()).containsExactly(fromPeer(heartbeat(1)));
@@ -329,19 +329,19 @@ class PullStreamEndTest {
     void shouldCloseInTimeWhenRaftHoldsAMessage() throws Exception {
         raft.room().holdWhen(message -> true);
         start(pullConfig().closeTimeout(Duration.ofMillis(500)));
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-        answer.send(heartbeats(1));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(heartbeats(1));
         awaitHeld();
 
         assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
 
-        await().until(answer::isClosed);
+        await().until(response::isClosed);
     }
 
     @Test
     void shouldLeaveNothingBehindWhenItDialsManyTimes() throws IOException {
         start(pullConfig().pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1)));
-        peer.awaitAnswer(Lane.MSGAPP);
+        peer.awaitResponse(Lane.MSGAPP);
         redial(20);
         await().until(() -> peer.open() == 2);
         long threads = threads();
@@ -358,15 +358,15 @@ class PullStreamEndTest {
 
     private void redial(int times) throws IOException {
         for (int i = 0; i < times; i++) {
-            ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-            answer.send(heartbeats(i));
+            ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+            response.send(heartbeats(i));
             switch (i % 4) {
-                case 0 -> answer.end();
-                case 1 -> answer.send(new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1});
-                case 2 -> answer.sendRaw(RequestHead.ascii("no chunk\r\n"));
+                case 0 -> response.end();
+                case 1 -> response.send(new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1});
+                case 2 -> response.sendRaw(RequestHead.ascii("no chunk\r\n"));
                 default -> {
                     peer.cut();
-                    peer.awaitAnswer(Lane.MSGAPP);
+                    peer.awaitResponse(Lane.MSGAPP);
                 }
             }
         }

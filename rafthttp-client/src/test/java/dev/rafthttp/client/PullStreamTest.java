@@ -17,12 +17,12 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Seed;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -71,7 +71,7 @@ class PullStreamTest {
     }
 
     private static byte[] frames(Lane lane, Message... messages) {
-        return ScriptedAnswer.frames(lane, List.of(messages));
+        return ScriptedResponse.frames(lane, List.of(messages));
     }
 
     private static Message messageOf(Lane lane, long number) {
@@ -82,8 +82,8 @@ class PullStreamTest {
     @Test
     void shouldAskAsEtcdDoesWhenItDials() {
         start(pullConfig());
-        peer.awaitAnswer(Lane.MSGAPP);
-        peer.awaitAnswer(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MSGAPP);
+        peer.awaitResponse(Lane.MESSAGE);
 
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             assertThat(peer.heads(request))
@@ -117,12 +117,12 @@ class PullStreamTest {
                 raft);
         manager.addPeer(new MemberId(GoldenStream.WRITER), List.of(peer.url()));
         manager.start();
-        ScriptedAnswer answer = peer.awaitAnswer(golden.lane());
+        ScriptedResponse response = peer.awaitResponse(golden.lane());
 
         int most = Math.max(16, golden.bytes().length / 50);
         for (int at = 0; at < golden.bytes().length; ) {
             int to = Math.min(golden.bytes().length, at + 1 + random.nextInt(most));
-            answer.send(Arrays.copyOfRange(golden.bytes(), at, to));
+            response.send(Arrays.copyOfRange(golden.bytes(), at, to));
             at = to;
         }
 
@@ -158,12 +158,12 @@ class PullStreamTest {
     @EnumSource(names = {"MSGAPP", "MESSAGE"})
     void shouldKeepLinkHeartbeatsFromRaft(Lane lane) throws IOException {
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(lane);
+        ScriptedResponse response = peer.awaitResponse(lane);
 
         for (int i = 0; i < 10; i++) {
-            answer.send(ScriptedAnswer.linkHeartbeat(lane));
+            response.send(ScriptedResponse.linkHeartbeat(lane));
         }
-        answer.send(frames(lane, messageOf(lane, 1)));
+        response.send(frames(lane, messageOf(lane, 1)));
 
         await().until(() -> !raft.processed().isEmpty());
         assertThat(raft.processed()).containsExactly(messageOf(lane, 1));
@@ -172,21 +172,21 @@ class PullStreamTest {
     @Test
     void shouldKeepTheStreamWhenItsFirstFrameComesLongAfterTheDialTimeout() throws IOException {
         start(pullConfig().dialTimeout(Duration.ofSeconds(2)));
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
 
-        await().during(Duration.ofMillis(2_500)).until(() -> !answer.isClosed());
+        await().during(Duration.ofMillis(2_500)).until(() -> !response.isClosed());
 
-        answer.send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
+        response.send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 1))));
     }
 
     @Test
     void shouldGiveAMessageToRaftWholeWhenItIsLargerThanEveryBuffer() throws IOException {
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse response = peer.awaitResponse(Lane.MSGAPP);
         Message large = fromPeer(app(7, 20 << 20));
 
-        answer.send(frames(Lane.MSGAPP, large, fromPeer(app(8))));
+        response.send(frames(Lane.MSGAPP, large, fromPeer(app(8))));
 
         await().until(() -> raft.processed().size() == 2);
         assertThat(raft.processed().get(0).equals(large)).isTrue();
@@ -196,12 +196,12 @@ class PullStreamTest {
     @Test
     void shouldKeepTheOrderOfALaneWhenManyMessagesComeAtOnce() throws IOException {
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse response = peer.awaitResponse(Lane.MSGAPP);
         List<Message> sent = LongStream.range(0, 5_000)
                 .mapToObj(index -> fromPeer(app(index)))
                 .toList();
 
-        answer.send(ScriptedAnswer.frames(Lane.MSGAPP, sent));
+        response.send(ScriptedResponse.frames(Lane.MSGAPP, sent));
 
         await().until(() -> raft.processed().size() == sent.size());
         assertThat(raft.processed()).isEqualTo(sent);
@@ -211,9 +211,9 @@ class PullStreamTest {
     void shouldReadTheOtherLaneWhenRaftHoldsOneUp() throws Exception {
         raft.room().holdWhen(message -> message.getType() == MessageType.MsgApp);
         start(pullConfig());
-        peer.awaitAnswer(Lane.MSGAPP).send(frames(Lane.MSGAPP, messageOf(Lane.MSGAPP, 1)));
+        peer.awaitResponse(Lane.MSGAPP).send(frames(Lane.MSGAPP, messageOf(Lane.MSGAPP, 1)));
 
-        peer.awaitAnswer(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
+        peer.awaitResponse(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 1))));
         raft.room().release();
@@ -229,40 +229,40 @@ class PullStreamTest {
             }
         });
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(lane);
+        ScriptedResponse response = peer.awaitResponse(lane);
 
-        answer.send(frames(lane, messageOf(lane, 1), messageOf(lane, 2)));
+        response.send(frames(lane, messageOf(lane, 1), messageOf(lane, 2)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(lane, 2))));
-        assertThat(answer.isClosed()).isFalse();
+        assertThat(response.isClosed()).isFalse();
     }
 
     @Test
     void shouldDialAgainWhenRaftFailsWithAnError() throws IOException {
         failWithAnErrorAtCommit1();
         start(pullConfig());
-        ScriptedAnswer answer = peer.awaitAnswer(Lane.MESSAGE);
-        await("the answer's head to be read")
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        await("the response's head to be read")
                 .until(() -> manager.activeSince(REMOTE).isPresent());
-        answer.send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
+        response.send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
 
-        peer.awaitAnswer(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 2)));
+        peer.awaitResponse(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 2)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 2))));
     }
 
     @Test
-    void shouldDialAgainWhenRaftFailsWithAnErrorOnWhatComesWithTheAnswersHead() throws IOException {
+    void shouldDialAgainWhenRaftFailsWithAnErrorOnWhatComesWithTheResponsesHead() throws IOException {
         failWithAnErrorAtCommit1();
         peer.on(PULL_MESSAGE, (head, in, out) -> {
             peer.writeStreams(LOCAL.toString());
-            ScriptedAnswer answer = new ScriptedAnswer(in, out);
-            answer.acceptWith(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
-            answer.awaitEnd();
+            ScriptedResponse response = new ScriptedResponse(in, out);
+            response.acceptWith(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
+            response.awaitEnd();
         });
         start(pullConfig());
 
-        peer.awaitAnswer(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 2)));
+        peer.awaitResponse(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 2)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 2))));
     }
@@ -278,11 +278,11 @@ class PullStreamTest {
     @Test
     void shouldBeActiveWhileAStreamIsRead() throws IOException {
         start(pullConfig().redial(Duration.ofMillis(10), Duration.ofMillis(10), Duration.ofMinutes(10)));
-        ScriptedAnswer message = peer.awaitAnswer(Lane.MESSAGE);
-        ScriptedAnswer msgApp = peer.awaitAnswer(Lane.MSGAPP);
+        ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
+        ScriptedResponse msgApp = peer.awaitResponse(Lane.MSGAPP);
         await().until(() -> manager.activeSince(REMOTE).isPresent());
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
-            peer.answer(request, "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n");
+            peer.respond(request, "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n");
         }
 
         message.end();

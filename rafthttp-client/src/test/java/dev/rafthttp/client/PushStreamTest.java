@@ -179,9 +179,9 @@ class PushStreamTest {
         manager.send(LongStream.range(0, 10).mapToObj(Transports::heartbeat).toList());
         await().until(() -> messages.messages().size() == 10);
 
-        messages.answer(new byte[5]);
-        messages.answer(new byte[] {0, 0, 7, 0, 0, 0});
-        messages.answer(new byte[] {0, 0, 0, 0, 9});
+        messages.respond(new byte[5]);
+        messages.respond(new byte[] {0, 0, 7, 0, 0, 0});
+        messages.respond(new byte[] {0, 0, 0, 0, 9});
 
         await().until(() -> lane(manager, Lane.MESSAGE).delivered() == 9);
     }
@@ -223,7 +223,7 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldRedialWhenThePeerEndsItsAnswer() throws IOException {
+    void shouldRedialWhenThePeerEndsItsResponse() throws IOException {
         start(config());
         ScriptedStream ended = peer.awaitStream(Lane.MESSAGE);
         awaitAttached();

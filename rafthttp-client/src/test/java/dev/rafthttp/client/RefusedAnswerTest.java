@@ -21,7 +21,7 @@ class RefusedAnswerTest {
     private static final MemberId PEER = MemberId.parse("b2");
     private static final URI URL = URI.create("http://10.0.0.2:2380");
 
-    static final List<Arguments> ANSWERS = List.of(
+    static final List<Arguments> RESPONSES = List.of(
             Arguments.of(Asked.POST, 400, "error unmarshalling raft message\n", PeerUnreachableException.class, false),
             Arguments.of(
                     Asked.POST,
@@ -64,7 +64,7 @@ class RefusedAnswerTest {
 
     @ParameterizedTest
     @FieldSource("ANSWERS")
-    void shouldReadAnAnswerAsItsCauseWhenItIsNoSuccess(
+    void shouldReadAResponseAsItsCauseWhenItIsNoSuccess(
             Asked asked, int status, String body, Class<? extends RaftTransportException> cause, boolean permanent) {
         RaftTransportException refusal = RefusedAnswer.of(asked, PEER, URL, status, body, "");
 

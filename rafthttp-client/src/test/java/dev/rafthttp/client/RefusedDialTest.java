@@ -171,7 +171,7 @@ class RefusedDialTest extends DialFixture {
     @Test
     void shouldReportTheRemovalOnceWhenBothStreamsAndPostsAreTold() {
         refuse("410 Gone", "removed member");
-        peer.answer(POST, refusal("403 Forbidden", "cannot process message from removed member"));
+        peer.respond(POST, refusal("403 Forbidden", "cannot process message from removed member"));
         start(config(), peer.url());
         await().until(() -> peer.heads(STREAM_MSGAPP).size() >= 2
                 && peer.heads(STREAM_MESSAGE).size() >= 2);
@@ -195,7 +195,7 @@ class RefusedDialTest extends DialFixture {
     })
     void shouldNotReportARemovalWhenAPostIsRefusedInOtherWords(String status, String body) {
         refuse("404 Not Found", "error sender not found");
-        peer.answer(POST, refusal(status, body));
+        peer.respond(POST, refusal(status, body));
         start(config(), peer.url());
         await().until(() -> !log.texts().isEmpty());
 
@@ -211,7 +211,7 @@ class RefusedDialTest extends DialFixture {
     @Test
     void shouldReportTheRemovalWhenOnlyAPostIsTold() {
         Instant started = Instant.now();
-        peer.answer(POST, refusal("403 Forbidden", "cannot process message from removed member"));
+        peer.respond(POST, refusal("403 Forbidden", "cannot process message from removed member"));
         start(config(), peer.url());
         await().until(() -> !log.texts().isEmpty());
 
@@ -302,7 +302,7 @@ class RefusedDialTest extends DialFixture {
                         .containsPattern(GIVEN_UP + "dialling again$"));
     }
 
-    /** Jetty's client waits for the end of an answer that comes instead of the 100, and a stream's has none. */
+    /** Jetty's client waits for the end of a response that comes instead of the 100, and a stream's has none. */
     @Test
     void shouldGiveUpTheDialWhenThePeerAcceptsWithoutContinuing() {
         AtomicInteger bodyBytes = new AtomicInteger();
@@ -318,7 +318,7 @@ class RefusedDialTest extends DialFixture {
     }
 
     @Test
-    void shouldGiveUpTheDialWhenTheHeadOfItsAnswerDoesNotEnd() {
+    void shouldGiveUpTheDialWhenTheHeadOfItsResponseDoesNotEnd() {
         peer.on(STREAM_MESSAGE, (head, in, out) -> {
             out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\nX-Endless: " + "a".repeat(16 << 10)));
             in.transferTo(OutputStream.nullOutputStream());

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
+import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

@@ -41,9 +41,9 @@ final class ScriptedPeer implements AutoCloseable {
     private final List<RequestHead> heads = new CopyOnWriteArrayList<>();
     private final Map<Lane, Queue<ScriptedStream>> streams =
             Map.of(Lane.MSGAPP, new ConcurrentLinkedQueue<>(), Lane.MESSAGE, new ConcurrentLinkedQueue<>());
-    private final Map<Lane, Queue<ScriptedAnswer>> answers =
+    private final Map<Lane, Queue<ScriptedResponse>> responses =
             Map.of(Lane.MSGAPP, new ConcurrentLinkedQueue<>(), Lane.MESSAGE, new ConcurrentLinkedQueue<>());
-    private final List<Throwable> mistakes = new CopyOnWriteArrayList<>();
+    private final List<Throwable> errors = new CopyOnWriteArrayList<>();
     private final AtomicInteger accepted = new AtomicInteger();
 
     /** What is done with one request, on the thread of its connection. */
@@ -89,10 +89,10 @@ final class ScriptedPeer implements AutoCloseable {
     ScriptedPeer writeStreams(String reader) {
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
             on("GET /raft/stream/" + lane.label() + "/" + reader, (head, in, out) -> {
-                ScriptedAnswer answer = new ScriptedAnswer(in, out);
-                answer.accept();
-                queueOf(answers, lane).add(answer);
-                answer.awaitEnd();
+                ScriptedResponse response = new ScriptedResponse(in, out);
+                response.accept();
+                queueOf(responses, lane).add(response);
+                response.awaitEnd();
             });
         }
         return this;
@@ -105,7 +105,7 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     /** Reads the body that has a length, if there is one, and answers with these bytes, every time. */
-    ScriptedPeer answer(String request, String bytes) {
+    ScriptedPeer respond(String request, String bytes) {
         return on(request, (head, in, out) -> {
             head.readBody(in);
             out.write(RequestHead.ascii(bytes));
@@ -123,9 +123,9 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     /** Waits for a stream that the peer writes, the oldest that was not waited for yet. */
-    ScriptedAnswer awaitAnswer(Lane lane) {
+    ScriptedResponse awaitResponse(Lane lane) {
         return Awaitility.await("a dial for the " + lane.label() + " stream")
-                .until(() -> queueOf(answers, lane).poll(), polled -> polled != null);
+                .until(() -> queueOf(responses, lane).poll(), polled -> polled != null);
     }
 
     /** The heads of the requests of that line, in the order of arrival. */
@@ -156,7 +156,7 @@ final class ScriptedPeer implements AutoCloseable {
             } catch (IOException e) {
                 // Its own thread may have closed it already.
                 if (!socket.isClosed()) {
-                    mistakes.add(e);
+                    errors.add(e);
                 }
             }
         }
@@ -180,7 +180,7 @@ final class ScriptedPeer implements AutoCloseable {
             }
         } catch (IOException closed) {
             if (!server.isClosed()) {
-                mistakes.add(closed);
+                errors.add(closed);
             }
         }
     }
@@ -196,7 +196,7 @@ final class ScriptedPeer implements AutoCloseable {
         } catch (SocketException closedByEitherEnd) {
             // As scripted, or as tested.
         } catch (IOException | RuntimeException e) {
-            mistakes.add(e);
+            errors.add(e);
         } finally {
             open.remove(socket);
         }
@@ -230,7 +230,7 @@ final class ScriptedPeer implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         cut();
-        @Nullable Throwable first = mistakes.isEmpty() ? null : mistakes.get(0);
+        @Nullable Throwable first = errors.isEmpty() ? null : errors.get(0);
         if (first != null) {
             throw new AssertionError("the scripted peer failed", first);
         }

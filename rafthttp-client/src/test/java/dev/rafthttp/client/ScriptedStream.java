@@ -81,11 +81,11 @@ final class ScriptedStream {
 
     /** Says that so many messages have been delivered. */
     void acknowledge(long total) throws IOException {
-        answer(ByteBuffer.allocate(Long.BYTES).putLong(total).array());
+        respond(ByteBuffer.allocate(Long.BYTES).putLong(total).array());
     }
 
     /** Puts bytes on the return path, in a chunk of their own. */
-    synchronized void answer(byte... data) throws IOException {
+    synchronized void respond(byte... data) throws IOException {
         ByteArrayOutputStream chunk = new ByteArrayOutputStream();
         chunk.writeBytes(RequestHead.ascii(Integer.toHexString(data.length) + "\r\n"));
         chunk.writeBytes(data);
@@ -93,7 +93,7 @@ final class ScriptedStream {
         out.write(chunk.toByteArray());
     }
 
-    /** Ends the answer as HTTP has it, with the connection left open. */
+    /** Ends the response as HTTP has it, with the connection left open. */
     synchronized void end() throws IOException {
         silent = true;
         out.write(RequestHead.ascii("0\r\n\r\n"));

@@ -80,18 +80,18 @@ class SnapshotSenderTest {
     }
 
     /** The peer takes whole bodies and answers with these bytes. */
-    private void answer(String answer) {
+    private void respond(String response) {
         peer.on(SNAPSHOT, (head, in, out) -> {
             bodies.add(ChunkedBody.read(in));
-            out.write(RequestHead.ascii(answer));
+            out.write(RequestHead.ascii(response));
         });
     }
 
     /** The peer answers when it has read so much, and nothing more happens until the test ends. */
-    private void answerEarly(int bytes, String answer) {
+    private void answerEarly(int bytes, String response) {
         peer.on(SNAPSHOT, (head, in, out) -> {
             in.readNBytes(bytes);
-            out.write(RequestHead.ascii(answer));
+            out.write(RequestHead.ascii(response));
             awaitRelease();
         });
     }
@@ -128,13 +128,13 @@ class SnapshotSenderTest {
 
     @Test
     void shouldBeInThePipelinesAccountWhateverBecomesOfIt() throws Exception {
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         start(config());
         expectTaken(manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.PIPELINE).delivered()).isEqualTo(1);
 
-        answer("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
+        respond("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         failureOf(manager.sendSnapshot(snapshot(2), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(2);
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L));
@@ -160,7 +160,7 @@ class SnapshotSenderTest {
                 throw new OutOfMemoryError("of this test");
             }
         };
-        TestDatabase database = TestDatabase.of(10);
+        TestSnapshotData database = TestSnapshotData.of(10);
         try (TransportRuntime runtime = new TransportRuntime(
                 config().build(), reports, TransportMetrics.NONE, coupler, MemoryBudget.unlimited())) {
             runtime.start();
@@ -178,7 +178,7 @@ class SnapshotSenderTest {
 
     @Test
     void shouldReadOnlyWhatHasArrivedWhenADatabaseArrivesInParts() throws Exception {
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         start(config());
         ArrivingParts database = new ArrivingParts();
         CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, 5);
@@ -231,7 +231,7 @@ class SnapshotSenderTest {
         int end = Long.BYTES + (int) ByteBuffer.wrap(golden).getLong();
         Message message = Message.parseFrom(Arrays.copyOfRange(golden, Long.BYTES, end)).toBuilder()
                 .build();
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         manager = new PeerManager(config().build(), reports);
         manager.addPeer(new MemberId(message.getTo()), List.of(peer.url()));
         manager.start();
@@ -261,10 +261,10 @@ class SnapshotSenderTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 65_536, 3_000_001})
     void shouldReportFinishAndCloseWhenAllIsTaken(long size) throws Exception {
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         start(config());
-        TestDatabase known = TestDatabase.of(size);
-        TestDatabase unknown = TestDatabase.of(size);
+        TestSnapshotData known = TestSnapshotData.of(size);
+        TestSnapshotData unknown = TestSnapshotData.of(size);
 
         expectTaken(manager.sendSnapshot(snapshot(1), known, size));
         assertThat(known.isClosed()).isTrue();
@@ -297,11 +297,11 @@ class SnapshotSenderTest {
     @MethodSource("refusals")
     void shouldEndAtOnceWhenRefusedBeforeOrWithinTheBody(String status, String body, Class<RaftTransportException> type)
             throws Exception {
-        String answer = "HTTP/1.1 " + status + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        String response = "HTTP/1.1 " + status + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
         start(config());
         for (int read : List.of(0, 1 << 20)) {
-            answerEarly(read, answer);
-            TestDatabase database = TestDatabase.endless();
+            answerEarly(read, response);
+            TestSnapshotData database = TestSnapshotData.endless();
 
             assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
                     .isInstanceOf(type);
@@ -315,10 +315,10 @@ class SnapshotSenderTest {
 
     @Test
     void shouldFailWhenRefusedAfterTheBody() throws Exception {
-        answer("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 4\r\n\r\nfull");
+        respond("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 4\r\n\r\nfull");
         start(config());
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestDatabase.of(7), 7)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))
                 .hasMessage("peer b2 at " + peer.url() + " answered 500 \"full\"");
 
         expectReported(SnapshotStatus.FAILURE);
@@ -328,7 +328,7 @@ class SnapshotSenderTest {
     void shouldNotBelieveASuccessThatComesBeforeTheEndOfTheBody() throws Exception {
         answerEarly(1000, NO_CONTENT);
         start(config().snapshotTimeout(Duration.ofMillis(500)));
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
                 .isInstanceOf(PeerUnreachableException.class);
@@ -345,7 +345,7 @@ class SnapshotSenderTest {
             throw new SocketException("crash");
         });
         start(config());
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
@@ -358,7 +358,7 @@ class SnapshotSenderTest {
     @Test
     void shouldFailWhenNobodyListens() throws Exception {
         manager = Transports.started(config(), reports, NOWHERE);
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
                 .isInstanceOf(PeerUnreachableException.class);
@@ -370,22 +370,26 @@ class SnapshotSenderTest {
     static Stream<Arguments> badDatabases() {
         return Stream.of(
                 Arguments.of(
-                        TestDatabase.of(100_000), 100_001, "the database ended after 100000 bytes instead of 100001"),
+                        TestSnapshotData.of(100_000),
+                        100_001,
+                        "the database ended after 100000 bytes instead of 100001"),
                 Arguments.of(
-                        TestDatabase.of(100_000), 65_536, "the database has at least 100000 bytes instead of 65536"),
-                Arguments.of(TestDatabase.of(1), 0, "the database has at least 1 bytes instead of 0"),
-                Arguments.of(TestDatabase.failing(100_000, new IOException("disk error")), 100_000, "disk error"),
+                        TestSnapshotData.of(100_000),
+                        65_536,
+                        "the database has at least 100000 bytes instead of 65536"),
+                Arguments.of(TestSnapshotData.of(1), 0, "the database has at least 1 bytes instead of 0"),
+                Arguments.of(TestSnapshotData.failing(100_000, new IOException("disk error")), 100_000, "disk error"),
                 Arguments.of(
-                        TestDatabase.failing(0, new IllegalStateException("bug")),
+                        TestSnapshotData.failing(0, new IllegalStateException("bug")),
                         -1,
                         "reading the database failed: java.lang.IllegalStateException: bug"));
     }
 
     @ParameterizedTest
     @MethodSource("badDatabases")
-    void shouldCutTheBodyWhenTheDatabaseIsNotWhatItShouldBe(TestDatabase database, long size, String why)
+    void shouldCutTheBodyWhenTheDatabaseIsNotWhatItShouldBe(TestSnapshotData database, long size, String why)
             throws Exception {
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         start(config());
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, size)))
@@ -403,7 +407,7 @@ class SnapshotSenderTest {
     void shouldFailWithoutBufferingMuchWhenThePeerStopsReading() throws Exception {
         peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
         start(config().snapshotTimeout(Duration.ofMillis(500)));
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
@@ -423,7 +427,7 @@ class SnapshotSenderTest {
         });
         start(config().snapshotTimeout(Duration.ofMillis(500)));
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestDatabase.of(7), 7)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))
                 .hasMessageContaining("TimeoutException");
 
         await().until(() -> !bodies.isEmpty());
@@ -435,7 +439,7 @@ class SnapshotSenderTest {
     void shouldAbortWhenThePeerIsRemoved() throws Exception {
         peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
         start(config());
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
         CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
         await().until(() -> database.position() > 0);
 
@@ -450,7 +454,7 @@ class SnapshotSenderTest {
     void shouldAbortWhenTheTransportIsClosed() throws Exception {
         peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
         start(config());
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
         CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
         await().until(() -> database.position() > 0);
 
@@ -463,9 +467,9 @@ class SnapshotSenderTest {
 
     @Test
     void shouldCloseTheDatabaseUnderItsReaderWhenThePeerIsRemoved() throws Exception {
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         start(config());
-        TestDatabase database = TestDatabase.blocking(100_000);
+        TestSnapshotData database = TestSnapshotData.blocking(100_000);
         CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
         await().until(database::isBlocked);
 
@@ -479,11 +483,11 @@ class SnapshotSenderTest {
     /** The peer takes the last byte while it is removed. */
     @Test
     void shouldReportEachOnceWhenPeersAreRemovedAtAnyMoment() throws Exception {
-        answer(NO_CONTENT);
+        respond(NO_CONTENT);
         start(config());
         int snapshots = 200;
         for (int i = 0; i < snapshots; i++) {
-            TestDatabase database = TestDatabase.of(i * 500L);
+            TestSnapshotData database = TestSnapshotData.of(i * 500L);
             CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
             int turns = i % 40 * 50;
             for (int turn = 0; turn < turns; turn++) {
@@ -504,7 +508,7 @@ class SnapshotSenderTest {
         start(config());
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
         for (int i = 0; i < 8; i++) {
-            manager.sendSnapshot(snapshot(1), TestDatabase.endless(), -1);
+            manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
         }
         await().until(() -> peer.heads(SNAPSHOT).size() == 8);
 
@@ -518,9 +522,9 @@ class SnapshotSenderTest {
         peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
         start(config());
         for (int i = 0; i < 8; i++) {
-            manager.sendSnapshot(snapshot(1), TestDatabase.endless(), -1);
+            manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
         }
-        TestDatabase ninth = TestDatabase.endless();
+        TestSnapshotData ninth = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), ninth, -1)))
                 .hasMessage("8 snapshots are already being sent to peer b2, which is the limit");
@@ -532,7 +536,7 @@ class SnapshotSenderTest {
     @Test
     void shouldFailWhenTheMemberIsNoPeer() throws Exception {
         start(config());
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(
                         manager.sendSnapshot(snapshot(1).toBuilder().setTo(0xee).build(), database, -1)))
@@ -545,8 +549,8 @@ class SnapshotSenderTest {
     @Test
     void shouldFailWhenTheTransportIsNotStartedOrClosed() throws Exception {
         manager.addPeer(REMOTE, List.of(peer.url()));
-        TestDatabase early = TestDatabase.endless();
-        TestDatabase late = TestDatabase.endless();
+        TestSnapshotData early = TestSnapshotData.endless();
+        TestSnapshotData late = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), early, -1)))
                 .hasMessage("no snapshot is sent to peer b2 before the transport is started, or after it is closed");
@@ -562,7 +566,7 @@ class SnapshotSenderTest {
 
     @Test
     void shouldThrowAndLeaveTheDatabaseAloneWhenAnArgumentIsWrong() {
-        TestDatabase database = TestDatabase.endless();
+        TestSnapshotData database = TestSnapshotData.endless();
 
         assertThatThrownBy(() -> manager.sendSnapshot(heartbeat(1), database, -1))
                 .isInstanceOf(IllegalArgumentException.class)

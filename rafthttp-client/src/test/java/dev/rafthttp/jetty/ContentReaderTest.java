@@ -139,16 +139,16 @@ class ContentReaderTest {
     }
 
     @Test
-    void shouldOfferWhatWasLeftButReadOnlyInACallbackWhenAnAnswerIsResumed() {
-        ContentReader answer = ContentReader.ofAnswer(source, pool, taken);
+    void shouldOfferWhatWasLeftButReadOnlyInACallbackWhenAResponseIsResumed() {
+        ContentReader response = ContentReader.ofResponse(source, pool, taken);
         taken.isFull = true;
-        answer.start();
+        response.start();
         source.add(10, false);
         source.add(20, false);
         source.arrive();
 
         taken.isFull = false;
-        answer.resume();
+        response.resume();
         pool.runAll();
         assertThat(taken.pieces).containsExactly(10);
 
@@ -157,12 +157,12 @@ class ContentReaderTest {
     }
 
     @Test
-    void shouldNotHandAnAnswerOverAgainWhenTheCallbackComesOnTheExecutor() {
+    void shouldNotHandAResponseOverAgainWhenTheCallbackComesOnTheExecutor() {
         source.callsBackAtOnce = true;
         for (int i = 0; i < 10; i++) {
             source.add(ContentReader.TURN_BYTES / 2, false);
         }
-        ContentReader.ofAnswer(source, pool, taken).start();
+        ContentReader.ofResponse(source, pool, taken).start();
         assertThat(taken.pieces).hasSize(2);
 
         pool.runNext();
@@ -187,8 +187,8 @@ class ContentReaderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage(boolean isAnswer) {
-        (isAnswer ? ContentReader.ofAnswer(source, pool, taken) : reader).start();
+    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage(boolean isResponse) {
+        (isResponse ? ContentReader.ofResponse(source, pool, taken) : reader).start();
         taken.due = ContentReader.TURN_BYTES + 1;
         source.add(1, false);
 

@@ -38,32 +38,32 @@ class RestOfBodyTest {
         scheduler.stop();
     }
 
-    private Callback lingering(HttpFields request, HttpFields.Mutable answer, AsyncContent body) {
-        return RestOfBody.lingering(request, answer, body, connection, Runnable::run, scheduler, exchange);
+    private Callback lingering(HttpFields request, HttpFields.Mutable response, AsyncContent body) {
+        return RestOfBody.lingering(request, response, body, connection, Runnable::run, scheduler, exchange);
     }
 
     @Test
-    void shouldEndTheExchangeAtTheEndOfTheBodyWhenTheAnswerIsWritten() throws Exception {
-        HttpFields.Mutable answer = HttpFields.build();
+    void shouldEndTheExchangeAtTheEndOfTheBodyWhenTheResponseIsWritten() throws Exception {
+        HttpFields.Mutable response = HttpFields.build();
         try (AsyncContent body = new AsyncContent()) {
             HttpFields request = HttpFields.build().put(HttpHeader.CONTENT_LENGTH, 8);
 
-            lingering(request, answer, body).succeeded();
+            lingering(request, response, body).succeeded();
             body.write(false, ByteBuffer.allocate(4), Callback.NOOP);
             assertThat(exchange.isDone()).isFalse();
             body.write(true, ByteBuffer.allocate(4), Callback.NOOP);
 
             exchange.get(20, TimeUnit.SECONDS);
-            assertThat(answer.get(HttpHeader.CONNECTION)).isEqualTo("close");
+            assertThat(response.get(HttpHeader.CONNECTION)).isEqualTo("close");
         }
     }
 
     @Test
     void shouldKeepTheConnectionWhenThereIsNoBody() {
-        HttpFields.Mutable answer = HttpFields.build();
+        HttpFields.Mutable response = HttpFields.build();
         try (AsyncContent body = new AsyncContent()) {
-            assertThat(lingering(HttpFields.EMPTY, answer, body)).isSameAs(exchange);
-            assertThat(answer.getFieldNamesCollection()).isEmpty();
+            assertThat(lingering(HttpFields.EMPTY, response, body)).isSameAs(exchange);
+            assertThat(response.getFieldNamesCollection()).isEmpty();
         }
     }
 

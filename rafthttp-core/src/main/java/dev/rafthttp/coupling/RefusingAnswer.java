@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The answer with which a peer refused a stream, for a relay that passes it on. It is the cause of the exception that
- * says what the answer means.
+ * The response with which a peer refused a stream, for a relay that passes it on. It is the cause of the exception that
+ * says what the response means.
  */
 public final class RefusingAnswer extends Exception {
     private final int status;
@@ -15,7 +15,7 @@ public final class RefusingAnswer extends Exception {
     private final String body;
 
     /**
-     * @param headers by name, in the order of the answer; without those that are for one hop only
+     * @param headers by name, in the order of the response; without those that are for one hop only
      * @param body text, of which the end may be missing if it is longer than a member's own
      */
     public RefusingAnswer(int status, Map<String, List<String>> headers, String body) {

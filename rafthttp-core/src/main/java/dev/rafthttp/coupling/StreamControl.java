@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Opens and closes a transport's streams, and tells what becomes of a message that is sent. For a
- * {@link StreamCoupler}, and for the sidecar, whose node waits for the answer. Any thread. No method blocks.
+ * {@link StreamCoupler}, and for the sidecar, whose node waits for the response. Any thread. No method blocks.
  */
 public interface StreamControl {
 

@@ -29,7 +29,7 @@ public interface StreamCoupler {
         OUTBOUND
     }
 
-    /** A peer's request for a stream. Any thread may answer. Only the first answer counts. */
+    /** A peer's request for a stream. Any thread may answer. Only the first response counts. */
     interface StreamRequest {
         /** Opens the stream. */
         void accept();
@@ -54,7 +54,7 @@ public interface StreamCoupler {
         return Optional.empty();
     }
 
-    /** A peer announces its version: in its request for a stream, or in its answer to one. */
+    /** A peer announces its version: in its request for a stream, or in its response to one. */
     default void versionAnnounced(MemberId peer, ServerVersion version) {}
 
     /** A peer asks for a stream. The transport has already checked that the peer may have it. */

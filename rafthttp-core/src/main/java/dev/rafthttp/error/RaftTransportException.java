@@ -27,7 +27,7 @@ public abstract sealed class RaftTransportException extends RuntimeException
         return Objects.requireNonNull(super.getMessage());
     }
 
-    /** Whether the peer will give the same answer until somebody changes a configuration. */
+    /** Whether the peer will give the same response until somebody changes a configuration. */
     public boolean isPermanent() {
         return false;
     }

@@ -19,14 +19,14 @@ public final class PeerUrls {
             throw new IllegalArgumentException("a peer needs at least one URL");
         }
         for (URI url : urls) {
-            mistakeIn(url).ifPresent(mistake -> {
-                throw new IllegalArgumentException(mistake);
+            errorIn(url).ifPresent(error -> {
+                throw new IllegalArgumentException(error);
             });
         }
         return List.copyOf(urls);
     }
 
-    public static Optional<String> mistakeIn(URI url) {
+    public static Optional<String> errorIn(URI url) {
         return reasonAgainst(url)
                 .map(reason ->
                         "peer URL \"" + url + "\" is not of the form http://host:port or https://host:port: " + reason);

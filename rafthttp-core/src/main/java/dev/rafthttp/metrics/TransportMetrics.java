@@ -21,7 +21,7 @@ public interface TransportMetrics {
 
     /**
      * An {@link Error} of the JVM, such as a lack of memory, ended an exchange: a stream or a post in either direction, or
-     * another request of a peer or a stranger. It has been answered, or its connection closed, and the error logged.
+     * another request of a peer or an unauthenticated client. It has been answered, or its connection closed, and the error logged.
      */
     default void exchangeFailed() {}
 

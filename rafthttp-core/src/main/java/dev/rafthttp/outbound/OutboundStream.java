@@ -224,7 +224,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     /**
      * Lets the stream take no more messages. When all that it has taken is written, its body ends. The other end then
-     * reads the rest. In the push dialect it acknowledges that, and ends its answer. Any thread.
+     * reads the rest. In the push dialect it acknowledges that, and ends its response. Any thread.
      */
     public void finish() {
         finishing = true;
@@ -232,7 +232,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
     }
 
     /**
-     * The other end has ended its answer properly. Any thread.
+     * The other end has ended its response properly. Any thread.
      *
      * @return false if the stream was not finished by this member. It is then not closed
      */
@@ -265,7 +265,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
         if (acknowledged) {
             sink.end();
         } else {
-            // There is no answer to wait for. The reader sees the end at left().
+            // There is no response to wait for. The reader sees the end at left().
             closeCause.compareAndSet(null, new Reopening());
         }
     }

@@ -27,7 +27,7 @@ public interface Poster {
         /** The peer answered, and has not taken the message. */
         void refused(RaftTransportException cause);
 
-        /** No answer came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
+        /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
         void failed(Throwable cause);
     }
 }

@@ -104,11 +104,11 @@ public enum Refusal {
     }
 
     /**
-     * What the answer of a peer, or of a proxy before it, means. A proxy may answer with any status for its own reasons, so
+     * What the response of a peer, or of a proxy before it, means. A proxy may answer with any status for its own reasons, so
      * a removal, which stops a member for good, counts only where and as a member says it.
      *
-     * @param status of the answer, which is a refusal
-     * @param words of the answer, without white space around them
+     * @param status of the response, which is a refusal
+     * @param words of the response, without white space around them
      */
     public static Meaning meaning(Asked asked, int status, String words) {
         for (Refusal refusal : values()) {

@@ -67,7 +67,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** No answer came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
+    /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
     public void failed(RaftTransportException cause) {
         if (ended.compareAndSet(false, true)) {
             urls.unreachable(url);

@@ -38,7 +38,7 @@ public record PeerTls(
     public static final Duration USUAL_RENEWAL = Duration.ofMinutes(1);
 
     /**
-     * Checks that the values fit together. {@link #mistakes} checks the files.
+     * Checks that the values fit together. {@link #errors} checks the files.
      *
      * @throws IllegalArgumentException if peers that dial must have a certificate, but there is no trusted CA file; or
      *     if only some certificates are allowed, but peers that dial need none; or if the time to renew streams is
@@ -151,12 +151,12 @@ public record PeerTls(
     }
 
     /** Reads the files and returns everything that is wrong with them now; empty if they can be used. */
-    public List<TlsMistake> mistakes() {
+    public List<TlsMistake> errors() {
         try {
             TlsMaterial.load(this);
             return List.of();
         } catch (TlsFilesException e) {
-            return e.mistakes();
+            return e.errors();
         }
     }
 }

@@ -6,15 +6,15 @@ import java.util.stream.Collectors;
 
 /** Some files of peer TLS cannot be used. The message names each of them, and says why. */
 public final class TlsFilesException extends IOException {
-    private final transient List<TlsMistake> mistakes;
+    private final transient List<TlsMistake> errors;
 
-    TlsFilesException(List<TlsMistake> mistakes) {
-        super(mistakes.stream().map(TlsMistake::toString).collect(Collectors.joining("; ")));
-        this.mistakes = List.copyOf(mistakes);
+    TlsFilesException(List<TlsMistake> errors) {
+        super(errors.stream().map(TlsMistake::toString).collect(Collectors.joining("; ")));
+        this.errors = List.copyOf(errors);
     }
 
     /** One for each file that cannot be used; 1 or more. */
-    public List<TlsMistake> mistakes() {
-        return mistakes;
+    public List<TlsMistake> errors() {
+        return errors;
     }
 }

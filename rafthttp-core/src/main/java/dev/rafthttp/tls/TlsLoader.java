@@ -33,7 +33,7 @@ final class TlsLoader {
 
     private final PeerTls tls;
     private final MessageDigest digest = sha256();
-    private final Map<TlsFile, TlsMistake> mistakes = new EnumMap<>(TlsFile.class);
+    private final Map<TlsFile, TlsMistake> errors = new EnumMap<>(TlsFile.class);
 
     TlsLoader(PeerTls tls) {
         this.tls = tls;
@@ -51,8 +51,8 @@ final class TlsLoader {
         RevokedCertificates revoked =
                 tls.crlFile().map(path -> revoked(path, trusted)).orElse(RevokedCertificates.NONE);
         KeyManager[] keyManagers = key == null ? null : keyManagers(chain, key);
-        if (keyManagers == null || !mistakes.isEmpty()) {
-            throw new TlsFilesException(new ArrayList<>(mistakes.values()));
+        if (keyManagers == null || !errors.isEmpty()) {
+            throw new TlsFilesException(new ArrayList<>(errors.values()));
         }
         return new TlsMaterial(fingerprint(), chain.get(0), keyManagers, trustManagers(trusted, revoked));
     }
@@ -106,11 +106,11 @@ final class TlsLoader {
         try {
             return Optional.of(format.parse(content(file, path)));
         } catch (NoSuchFileException e) {
-            mistake(file, path, "is not there");
+            error(file, path, "is not there");
         } catch (IOException e) {
-            mistake(file, path, "cannot be read: " + e);
+            error(file, path, "cannot be read: " + e);
         } catch (UnusableException e) {
-            mistake(file, path, e.problem());
+            error(file, path, e.problem());
         }
         return Optional.empty();
     }
@@ -119,7 +119,7 @@ final class TlsLoader {
         try {
             return pem.isEmpty() ? List.of() : Certificates.read(pem.get());
         } catch (UnusableException e) {
-            mistake(file, path, e.problem());
+            error(file, path, e.problem());
             return List.of();
         }
     }
@@ -128,7 +128,7 @@ final class TlsLoader {
         try {
             return pem.isEmpty() ? null : PrivateKeys.read(pem.get(), of.getPublicKey());
         } catch (UnusableException e) {
-            mistake(TlsFile.KEY, tls.keyFile(), e.problem());
+            error(TlsFile.KEY, tls.keyFile(), e.problem());
             return null;
         }
     }
@@ -141,7 +141,7 @@ final class TlsLoader {
             factory.init(store, NO_PASSWORD);
             return factory.getKeyManagers();
         } catch (GeneralSecurityException | IOException e) {
-            mistake(TlsFile.CERTIFICATE, tls.certFile(), "cannot be used: " + e.getMessage());
+            error(TlsFile.CERTIFICATE, tls.certFile(), "cannot be used: " + e.getMessage());
             return null;
         }
     }
@@ -189,8 +189,8 @@ final class TlsLoader {
         return store;
     }
 
-    private void mistake(TlsFile file, Path path, String problem) {
-        mistakes.putIfAbsent(file, new TlsMistake(file, path, problem));
+    private void error(TlsFile file, Path path, String problem) {
+        errors.putIfAbsent(file, new TlsMistake(file, path, problem));
     }
 
     private static MessageDigest sha256() {

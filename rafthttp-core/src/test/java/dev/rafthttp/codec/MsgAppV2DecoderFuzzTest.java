@@ -1,8 +1,8 @@
 package dev.rafthttp.codec;
 
+import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.fixture.GoldenStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

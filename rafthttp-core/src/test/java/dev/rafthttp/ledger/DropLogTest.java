@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

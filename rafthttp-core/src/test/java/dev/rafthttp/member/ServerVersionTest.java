@@ -50,10 +50,10 @@ class ServerVersionTest {
         "2147483647, 0, 0, major version number is 2147483647",
         "3, 1000000000, 0, minor version number is 1000000000"
     })
-    void shouldRefuseNumbersThatNoMemberCouldRead(int major, int minor, int patch, String mistake) {
+    void shouldRefuseNumbersThatNoMemberCouldRead(int major, int minor, int patch, String error) {
         assertThatThrownBy(() -> new ServerVersion(major, minor, patch))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage(mistake + ", not in 0 to 999999999");
+                .hasMessage(error + ", not in 0 to 999999999");
     }
 
     @ParameterizedTest

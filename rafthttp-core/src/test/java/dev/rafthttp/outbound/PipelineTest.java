@@ -113,7 +113,7 @@ class PipelineTest {
     }
 
     @Test
-    void shouldCountAPostWithoutAnAnswerInDoubt() {
+    void shouldCountAPostWithoutAResponseInDoubt() {
         offer(heartbeat(1));
 
         poster.outcome(0).failed(new IOException("connection reset"));

@@ -369,7 +369,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldNotTakeTheEndOfAnAnswerForItsOwnWhenTheStreamIsNotFinished() {
+    void shouldNotTakeTheEndOfAResponseForItsOwnWhenTheStreamIsNotFinished() {
         OutboundStream stream = bench.attach(sink);
 
         assertThat(stream.answerEnded()).isFalse();

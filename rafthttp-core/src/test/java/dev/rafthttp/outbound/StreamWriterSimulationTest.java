@@ -8,10 +8,10 @@ import dev.rafthttp.codec.MessageEncoder;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.fixture.RecordingLedger.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -223,7 +223,7 @@ class StreamWriterSimulationTest {
         }
 
         /** How many messages were written to streams that acknowledge nothing. */
-        private long writtenWithoutAnswer() {
+        private long writtenWithoutResponse() {
             long written = 0;
             for (int i = 0; i < sinks.size(); i++) {
                 written += acknowledged.get(i)
@@ -244,7 +244,8 @@ class StreamWriterSimulationTest {
             }
             LaneStatus account = bench.account();
             assertThat(account.sent()).isEqualTo(accepted.size() - bench.drops.size());
-            assertThat(account.sent() - account.delivered() - account.inDoubt()).isBetween(0L, writtenWithoutAnswer());
+            assertThat(account.sent() - account.delivered() - account.inDoubt())
+                    .isBetween(0L, writtenWithoutResponse());
             assertThat(account.delivered()).isLessThanOrEqualTo(written().size());
             assertThat(bench.queue.messages()).isZero();
             assertThat(bench.queue.bytes()).isZero();

@@ -17,13 +17,13 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.outbound.OutboundStream;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -363,7 +363,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportASnapshotFailedOnceWhenNoAnswerCame() {
+    void shouldReportASnapshotFailedOnceWhenNoResponseCame() {
         bench.send(snapshot(1));
         bench.poster.outcome(0).failed(new IOException("connection reset"));
 
@@ -428,7 +428,7 @@ class PeerSendTest {
     // One log line per reason and interval, and two per outage.
 
     @Test
-    void shouldLogOneLinePerReasonAndIntervalWithTheNumberHeldBack() {
+    void shouldLogOneLinePerReasonAndIntervalWithTheNumberBackpressured() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
         try (LogLines lines = LogLines.named("dev.rafthttp.ledger.DropLog")) {
             for (int i = 0; i < 1000; i++) {

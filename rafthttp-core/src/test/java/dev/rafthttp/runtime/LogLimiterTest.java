@@ -24,7 +24,7 @@ class LogLimiterTest {
     }
 
     @Test
-    void shouldTellHowManyLinesWereHeldBackWhenTheIntervalIsOver() {
+    void shouldTellHowManyLinesWereBackpressuredWhenTheIntervalIsOver() {
         limiter.acquire();
         limiter.acquire();
         limiter.acquire();

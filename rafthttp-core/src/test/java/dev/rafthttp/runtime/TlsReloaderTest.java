@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import dev.rafthttp.testkit.LogLines;
-import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsFilesException;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.rafthttp.store;
 
-import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +52,8 @@ class FolderLockTest {
     }
 
     private Process holder() throws IOException {
-        return new ProcessBuilder(Jvm.main(List.of(), Holder.class, List.of(folder.toString())).words())
+        return new ProcessBuilder(Jvm.main(List.of(), Holder.class, List.of(folder.toString()))
+                        .words())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }

@@ -100,7 +100,7 @@ class PeerTlsTest {
         PeerTls tls = files(one.certificatePem(), format.changes.apply(key), ca.pem());
 
         assertThat(key).contains(format.pkcs8 ? "BEGIN PRIVATE KEY" : " PRIVATE KEY");
-        assertThat(tls.mistakes()).isEmpty();
+        assertThat(tls.errors()).isEmpty();
         assertThat(TlsMaterial.load(tls).newContext()).isNotNull();
     }
 
@@ -108,13 +108,13 @@ class PeerTlsTest {
     void shouldTakeOneFileWhenItHoldsBothCertificateAndKey() throws Exception {
         Path both = write("both.pem", issued.keyPem() + issued.certificatePem());
 
-        assertThat(PeerTls.of(both, both).mistakes()).isEmpty();
+        assertThat(PeerTls.of(both, both).errors()).isEmpty();
     }
 
     @Test
     void shouldTakeAChainWhenTheIssuerFollows() throws Exception {
         assertThat(files(issued.certificatePem() + ca.pem(), issued.keyPem(), ca.pem())
-                        .mistakes())
+                        .errors())
                 .isEmpty();
     }
 
@@ -122,7 +122,7 @@ class PeerTlsTest {
     void shouldNameEveryFileAtOnceWhenNoneCanBeUsed() throws Exception {
         PeerTls tls = files(issued.keyPem(), "nothing", ca.pem().substring(0, 100));
 
-        assertThat(tls.mistakes())
+        assertThat(tls.errors())
                 .extracting(TlsMistake::file, TlsMistake::path, TlsMistake::problem)
                 .containsExactly(
                         tuple(TlsFile.CERTIFICATE, tls.certFile(), "holds no certificate"),
@@ -182,11 +182,11 @@ class PeerTlsTest {
     private void assertProblem(String key, String problem) throws IOException {
         PeerTls tls = files(issued.certificatePem(), key, ca.pem());
 
-        List<TlsMistake> mistakes = tls.mistakes();
+        List<TlsMistake> errors = tls.errors();
 
-        assertThat(mistakes).singleElement().satisfies(mistake -> {
-            assertThat(mistake.file()).isEqualTo(TlsFile.KEY);
-            assertThat(mistake.problem()).startsWith(problem);
+        assertThat(errors).singleElement().satisfies(error -> {
+            assertThat(error.file()).isEqualTo(TlsFile.KEY);
+            assertThat(error.problem()).startsWith(problem);
         });
     }
 
@@ -194,17 +194,16 @@ class PeerTlsTest {
     void shouldSayThatItIsDamagedWhenACertificateIs() throws Exception {
         String damaged = issued.certificatePem().replaceFirst("-----\nMII.{20}", "-----\nMIIBAAAAAAAAAAAAAAAAAAA");
 
-        assertThat(files(damaged, issued.keyPem(), ca.pem()).mistakes())
+        assertThat(files(damaged, issued.keyPem(), ca.pem()).errors())
                 .singleElement()
-                .satisfies(
-                        mistake -> assertThat(mistake.problem()).startsWith("holds a certificate that is damaged: "));
+                .satisfies(error -> assertThat(error.problem()).startsWith("holds a certificate that is damaged: "));
     }
 
     @Test
     void shouldRefuseItWhenAFolderOrAFileOfAnySizeIsGiven() throws Exception {
         Path large = write("large.pem", "x".repeat((1 << 20) + 1));
 
-        assertThat(PeerTls.of(folder, large).mistakes())
+        assertThat(PeerTls.of(folder, large).errors())
                 .extracting(TlsMistake::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),

@@ -102,9 +102,9 @@ class RevokedCertificatesTest {
         Files.write(file, ca.revoke(one).getEncoded());
         assertThat(material.isStillIn(tls)).isFalse();
         Files.delete(file);
-        assertThat(tls.mistakes())
+        assertThat(tls.errors())
                 .singleElement()
-                .satisfies(mistake -> assertThat(mistake.toString())
+                .satisfies(error -> assertThat(error.toString())
                         .startsWith("CRL file " + file + " is not there; expected a PEM or DER file"));
     }
 

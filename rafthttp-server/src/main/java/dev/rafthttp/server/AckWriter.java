@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <h2>Which thread writes</h2>
  *
  * Three events may cause a write: a link heartbeat that the stream's reader has read, a tick, and the end of a write.
- * Only one thread at a time may use an answer. Each event adds to {@link #calls}. The thread that took it from zero
+ * Only one thread at a time may use a response. Each event adds to {@link #calls}. The thread that took it from zero
  * acts for all, until it is zero again.
  */
 final class AckWriter implements Callback {
@@ -35,7 +35,7 @@ final class AckWriter implements Callback {
      */
     private static final int MAX_ACKS = 16;
 
-    private final Output answer;
+    private final Output response;
     private final StreamReceiver receiver;
     private final MemberId peer;
     private final Clock clock;
@@ -44,7 +44,7 @@ final class AckWriter implements Callback {
     private final long idleNanos;
     private final Consumer<IOException> onBroken;
 
-    /** Not zero until the answer's head has been flushed, so that nothing is written before it. */
+    /** Not zero until the response's head has been flushed, so that nothing is written before it. */
     private final AtomicInteger calls = new AtomicInteger(1);
 
     private volatile @Nullable Runnable finale;
@@ -58,7 +58,7 @@ final class AckWriter implements Callback {
     private long answeredHeartbeats;
     private boolean over;
 
-    /** The answer's body. */
+    /** The response's body. */
     @FunctionalInterface
     interface Output {
         /** Writes, and calls the callback once when the write has ended, possibly within the call. Does not block. */
@@ -70,14 +70,14 @@ final class AckWriter implements Callback {
      * @param onBroken called when a write has failed, so that the sender can no longer be answered
      */
     AckWriter(
-            Output answer,
+            Output response,
             StreamReceiver receiver,
             MemberId peer,
             TransportConfig config,
             Clock clock,
             long tickNanos,
             Consumer<IOException> onBroken) {
-        this.answer = answer;
+        this.response = response;
         this.receiver = receiver;
         this.peer = peer;
         this.clock = clock;
@@ -88,7 +88,7 @@ final class AckWriter implements Callback {
         this.writtenNanos = clock.nanoTime();
     }
 
-    /** Begins to write. The answer's head must have been flushed. Call once. */
+    /** Begins to write. The response's head must have been flushed. Call once. */
     void start() {
         act(calls.get());
     }
@@ -112,7 +112,7 @@ final class AckWriter implements Callback {
         writing = false;
         try {
             onBroken.accept(
-                    cause instanceof IOException io ? io : new IOException("the answer cannot be written", cause));
+                    cause instanceof IOException io ? io : new IOException("the response cannot be written", cause));
         } finally {
             tick();
         }
@@ -124,10 +124,10 @@ final class AckWriter implements Callback {
     }
 
     /**
-     * Acknowledges the rest, and ends the answer. The answer is not used afterwards, because the container may reuse it
+     * Acknowledges the rest, and ends the response. The response is not used afterwards, because the container may reuse it
      * for the next request.
      *
-     * @param complete ends the answer
+     * @param complete ends the response
      */
     void finish(Runnable complete) {
         finale = complete;
@@ -159,7 +159,8 @@ final class AckWriter implements Callback {
     }
 
     private void write() {
-        // Reads heartbeats before messages: the answer to a heartbeat counts at least the messages that came before it.
+        // Reads heartbeats before messages: the response to a heartbeat counts at least the messages that came before
+        // it.
         long heartbeats = receiver.linkHeartbeats();
         long delivered = receiver.delivered();
         long count = Math.max(1, Math.min(heartbeats - answeredHeartbeats, MAX_ACKS));
@@ -172,7 +173,7 @@ final class AckWriter implements Callback {
         writtenNanos = clock.nanoTime();
         writing = true;
         try {
-            answer.write(acks.flip(), this);
+            response.write(acks.flip(), this);
         } catch (RuntimeException | Error e) {
             // Jetty itself has ended the request, because of its connection.
             failed(e);

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the posts of messages and snapshots until their answers are written, so that a server that closes can wait for
- * the answers. Otherwise it would cut the connections, and the senders would not learn why. Streams do not end by
+ * Counts the posts of messages and snapshots until their responses are written, so that a server that closes can wait for
+ * the responses. Otherwise it would cut the connections, and the senders would not learn why. Streams do not end by
  * themselves and are not counted. Any thread.
  */
 final class AnswersUnderWay extends Handler.Wrapper {
@@ -50,7 +50,7 @@ final class AnswersUnderWay extends Handler.Wrapper {
     }
 
     /**
-     * Waits until all answers are written. Returns early when the time is over, which is logged, or when interrupted.
+     * Waits until all responses are written. Returns early when the time is over, which is logged, or when interrupted.
      */
     void await(long millis) {
         lock.lock();

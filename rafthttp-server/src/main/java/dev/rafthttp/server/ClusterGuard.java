@@ -253,7 +253,8 @@ final class ClusterGuard {
         if (header == null && binding.templates().isEmpty()) {
             return Optional.empty();
         }
-        // Where certificates are bound to members, the name is needed now, so that no stranger's body is read.
+        // Where certificates are bound to members, the name is needed now, so that no unauthenticated client's body is
+        // read.
         MemberId id = parse(header)
                 .orElseThrow(() ->
                         new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
@@ -376,7 +377,7 @@ final class ClusterGuard {
                     refused.getMessage(),
                     suppressed);
         }
-        refused.answer(response);
+        refused.respond(response);
     }
 
     /** The part of a header that is kept and logged, on one line; empty if there is none. */

@@ -8,30 +8,30 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Gives one small answer to {@code GET}, and 405 to all other methods. {@code HttpServlet} itself would echo a
+ * Gives one small response to {@code GET}, and 405 to all other methods. {@code HttpServlet} itself would echo a
  * {@code TRACE}. Anybody may ask; but a sender that says which peer it is must have the certificate of that peer.
  */
 final class GetServlet extends HttpServlet {
     private final transient ClusterGuard guard;
-    private final transient Answer answer;
+    private final transient Answer reply;
 
-    /** Makes the answer. Any thread. */
+    /** Makes the response. Any thread. */
     @FunctionalInterface
     interface Answer {
         /** Sets the headers, and returns the body. */
         String to(HttpServletResponse response);
     }
 
-    GetServlet(ClusterGuard guard, Answer answer) {
+    GetServlet(ClusterGuard guard, Answer reply) {
         this.guard = guard;
-        this.answer = answer;
+        this.reply = reply;
     }
 
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         if (!request.getMethod().equals("GET")) {
             response.setHeader("Allow", "GET");
-            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only answers GET").answer(response);
+            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only answers GET").respond(response);
             return;
         }
         try {
@@ -40,7 +40,7 @@ final class GetServlet extends HttpServlet {
             guard.refuse(request, response, e);
             return;
         }
-        byte[] body = answer.to(response).getBytes(StandardCharsets.UTF_8);
+        byte[] body = reply.to(response).getBytes(StandardCharsets.UTF_8);
         response.setContentLength(body.length);
         response.getOutputStream().write(body);
     }

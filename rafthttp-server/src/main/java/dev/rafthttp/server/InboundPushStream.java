@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One stream that a peer sends as the body of a {@code POST}: reads it, and acknowledges it in the answer.
+ * One stream that a peer sends as the body of a {@code POST}: reads it, and acknowledges it in the response.
  *
  * <p>Any thread may close the stream, through its receiver. The reader then fails, and only the
  * reader completes the request.
@@ -37,7 +37,7 @@ final class InboundPushStream implements ContentReader.Sink {
     private final AckWriter acks;
     private final ContentReader reader;
 
-    /** Whether the answer's head has been flushed. Nothing is taken before, because a message might end the stream. */
+    /** Whether the response's head has been flushed. Nothing is taken before, because a message might end the stream. */
     private volatile boolean opened;
 
     InboundPushStream(
@@ -54,9 +54,9 @@ final class InboundPushStream implements ContentReader.Sink {
         this.peer = peer;
         this.receiver = receiver;
         this.ticker = ticker;
-        Response answer = request.getServletContextResponse().getWrapped();
+        Response response = request.getServletContextResponse().getWrapped();
         this.acks = new AckWriter(
-                (bytes, ended) -> answer.write(false, bytes, ended),
+                (bytes, ended) -> response.write(false, bytes, ended),
                 receiver,
                 peer.id(),
                 environment.config(),
@@ -68,7 +68,7 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     /**
-     * Accepts the stream: asks for the body, and flushes the answer's head. Called by the thread that handles the
+     * Accepts the stream: asks for the body, and flushes the response's head. Called by the thread that handles the
      * request.
      */
     void open() {

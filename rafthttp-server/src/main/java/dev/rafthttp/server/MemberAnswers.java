@@ -39,7 +39,7 @@ final class MemberAnswers {
 
     /**
      * {@code GET /version}. Members agree on the cluster's version through Raft's log, which the transport does not
-     * know. An etcd member that joins refuses a cluster above its own version. The answer is therefore the lowest
+     * know. An etcd member that joins refuses a cluster above its own version. The response is therefore the lowest
      * version that this member accepts of a peer: the cluster's version is at least that.
      */
     String version(HttpServletResponse response) {

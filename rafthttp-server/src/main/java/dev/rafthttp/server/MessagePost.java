@@ -106,10 +106,10 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private void refuseEarly(RefusedException refused) throws IOException {
-        // Released first, because an answer needs memory too.
+        // Released first, because a response needs memory too.
         body = ByteString.newOutput(0);
         charge.close();
-        answer(refused);
+        respond(refused);
         exchange.getResponse().flushBuffer();
         rest = RefusedBody.linger(exchange, connection, environment.scheduler());
     }
@@ -189,7 +189,7 @@ final class MessagePost implements ContentReader.Sink {
                             : new RefusedException(
                                     Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
         } catch (OutOfMemoryError e) {
-            // There is no memory for an answer either. The sender must not wait for one.
+            // There is no memory for a response either. The sender must not wait for one.
             connection.getConnection().getEndPoint().close();
         }
     }
@@ -197,19 +197,19 @@ final class MessagePost implements ContentReader.Sink {
     private void refuse(RefusedException refused) {
         charge.close();
         try {
-            answer(refused);
+            respond(refused);
         } finally {
-            // Also if there is no memory for the answer. The connection is then closed.
+            // Also if there is no memory for the response. The connection is then closed.
             Exchanges.complete(exchange);
         }
     }
 
-    private void answer(RefusedException refused) {
+    private void respond(RefusedException refused) {
         try {
             guard.refuse(
                     (HttpServletRequest) exchange.getRequest(), (HttpServletResponse) exchange.getResponse(), refused);
         } catch (IOException e) {
-            LOG.debug("the sender was gone before it got the answer {}", refused.refusal(), e);
+            LOG.debug("the sender was gone before it got the response {}", refused.refusal(), e);
         }
     }
 

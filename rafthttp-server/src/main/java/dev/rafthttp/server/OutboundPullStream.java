@@ -13,16 +13,16 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of etcd's dialect that a peer has asked for. This member's frames are the body of the answer to the peer's
+ * One stream of etcd's dialect that a peer has asked for. This member's frames are the body of the response to the peer's
  * {@code GET}; etcd's {@code outgoingConn}.
  *
  * <p>The lane's writer writes, beneath the servlet's own output, which would copy. Any thread may close the stream.
- * Jetty recycles the answer as soon as the request is completed. If a write is under way, the request is therefore
+ * Jetty recycles the response as soon as the request is completed. If a write is under way, the request is therefore
  * completed after its end, and no write begins afterwards.
  */
 final class OutboundPullStream implements StreamSink, Callback {
     private final AsyncContext exchange;
-    private final Response answer;
+    private final Response response;
     private final EndPoint connection;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private final AtomicReference<@Nullable WriteCompletion> write = new AtomicReference<>();
@@ -37,10 +37,10 @@ final class OutboundPullStream implements StreamSink, Callback {
         CLOSED
     }
 
-    /** @param answer the answer, whose head has been sent */
-    OutboundPullStream(AsyncContext exchange, Response answer, EndPoint connection) {
+    /** @param response the response, whose head has been sent */
+    OutboundPullStream(AsyncContext exchange, Response response, EndPoint connection) {
         this.exchange = exchange;
-        this.answer = answer;
+        this.response = response;
         this.connection = connection;
     }
 
@@ -72,7 +72,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         }
         write.set(completion);
         try {
-            answer.write(isLast, piece, this);
+            response.write(isLast, piece, this);
         } catch (RuntimeException | Error e) {
             // Jetty itself has ended the request, because of its connection; or there is no memory for the write.
             failed(e);

@@ -54,7 +54,7 @@ public final class RaftHttpServer implements AutoCloseable {
     private final List<InetSocketAddress> addresses;
 
     private final PeerConnectors connectors;
-    private final AnswersUnderWay answers;
+    private final AnswersUnderWay responses;
     private @Nullable Server jetty;
     private List<URI> bound = List.of();
     private List<URI> urls = List.of();
@@ -93,7 +93,7 @@ public final class RaftHttpServer implements AutoCloseable {
         this.clock = clock;
         this.addresses = List.copyOf(addresses);
         this.connectors = new PeerConnectors(http(), idleTimeout(config), config.access(), tls, clock::nanoTime);
-        this.answers = new AnswersUnderWay(handler());
+        this.responses = new AnswersUnderWay(handler());
     }
 
     /**
@@ -106,7 +106,7 @@ public final class RaftHttpServer implements AutoCloseable {
             return;
         }
         Server server = new Server(threads);
-        server.setHandler(connectors.before(answers));
+        server.setHandler(connectors.before(responses));
         server.setErrorHandler(ERRORS);
         List<URI> taken = new ArrayList<>();
         try {
@@ -222,7 +222,7 @@ public final class RaftHttpServer implements AutoCloseable {
             jetty = null;
             urls = List.of();
             // At most half of what is left, so that a Raft that holds a post leaves time to the other parts.
-            answers.await(deadline.leftMillis() / 2);
+            responses.await(deadline.leftMillis() / 2);
             stop(running, deadline);
         }
     }

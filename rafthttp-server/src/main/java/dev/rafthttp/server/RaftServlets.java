@@ -23,7 +23,7 @@ public final class RaftServlets {
     private final HttpServlet pipeline;
     private final HttpServlet streams;
     private final HttpServlet snapshots;
-    private final MemberAnswers answers;
+    private final MemberAnswers responses;
     private final LogLimiter errors;
     private final TransportMetrics metrics;
 
@@ -42,7 +42,7 @@ public final class RaftServlets {
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
         this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
-        this.answers = new MemberAnswers(environment, registry);
+        this.responses = new MemberAnswers(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
         this.metrics = environment.metrics();
     }
@@ -58,10 +58,10 @@ public final class RaftServlets {
         mount(context, pipeline, Protocol.PIPELINE_PATH);
         addStreamsTo(context);
         mount(context, snapshots, Protocol.SNAPSHOT_PATH);
-        mount(context, new GetServlet(guard, answers::probing), Protocol.PROBING_PATH);
-        mount(context, new GetServlet(guard, answers::version), Protocol.VERSION_PATH);
-        mount(context, new GetServlet(guard, answers::members), Protocol.MEMBERS_PATH);
-        mount(context, new GetServlet(guard, answers::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
+        mount(context, new GetServlet(guard, responses::probing), Protocol.PROBING_PATH);
+        mount(context, new GetServlet(guard, responses::version), Protocol.VERSION_PATH);
+        mount(context, new GetServlet(guard, responses::members), Protocol.MEMBERS_PATH);
+        mount(context, new GetServlet(guard, responses::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
     }
 
     /** Mounts only the servlet for streams; otherwise as {@link #addTo}. */

@@ -48,14 +48,14 @@ final class RefusedException extends Exception {
     }
 
     /**
-     * @param refusal what the answer means
-     * @param answer is passed on
+     * @param refusal what the response means
+     * @param reply is passed on
      */
-    RefusedException(Refusal refusal, RefusingAnswer answer, RaftTransportException cause) {
+    RefusedException(Refusal refusal, RefusingAnswer reply, RaftTransportException cause) {
         super(LogText.oneLine(cause.getMessage()), cause);
         this.refusal = refusal;
-        this.body = LogText.oneLine(answer.body().strip());
-        this.passedOn = answer;
+        this.body = LogText.oneLine(reply.body().strip());
+        this.passedOn = reply;
     }
 
     private static String bodyOf(Refusal refusal, String why) {
@@ -80,7 +80,7 @@ final class RefusedException extends Exception {
      * Answers as the other member did, or in the form of Go's {@code http.Error}: one line of plain text, which browsers do
      * not interpret.
      */
-    void answer(HttpServletResponse response) throws IOException {
+    void respond(HttpServletResponse response) throws IOException {
         response.setStatus(status());
         if (passedOn == null) {
             response.setContentType("text/plain;charset=utf-8");

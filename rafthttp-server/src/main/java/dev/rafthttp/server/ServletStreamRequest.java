@@ -97,7 +97,7 @@ final class ServletStreamRequest implements StreamRequest {
         }
     }
 
-    /** The answer's body carries this member's messages. */
+    /** The response's body carries this member's messages. */
     private void acceptPull() {
         // A relay may have learned the version since the peer asked.
         response()
@@ -130,8 +130,8 @@ final class ServletStreamRequest implements StreamRequest {
         if (answered.compareAndSet(false, true)) {
             Refusal refusal = Refusal.of(Asked.STREAM, cause).orElse(Refusal.PEER_UNREACHABLE);
             refuse(
-                    cause.getCause() instanceof RefusingAnswer answer
-                            ? new RefusedException(refusal, answer, cause)
+                    cause.getCause() instanceof RefusingAnswer reply
+                            ? new RefusedException(refusal, reply, cause)
                             : new RefusedException(refusal, cause.getMessage(), cause));
         }
     }
@@ -140,9 +140,9 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             guard.refuse((HttpServletRequest) exchange.getRequest(), response(), refused);
         } catch (IOException e) {
-            LOG.debug("peer {} was gone before it got the answer {}", peer.id(), refused.refusal(), e);
+            LOG.debug("peer {} was gone before it got the response {}", peer.id(), refused.refusal(), e);
         } finally {
-            // Also if there is no memory for the answer. The connection is then closed.
+            // Also if there is no memory for the response. The connection is then closed.
             Exchanges.complete(exchange);
         }
     }

@@ -66,7 +66,7 @@ final class SnapshotServlet extends HttpServlet {
             ClusterGuard.checkNotEncoded(request);
             CompletionStage<Void> taken = receive(request, sender);
             AsyncContext exchange = Exchanges.open(request);
-            taken.whenComplete((done, failure) -> answer(exchange, failure));
+            taken.whenComplete((done, failure) -> respond(exchange, failure));
         } catch (RefusedException e) {
             if (e.refusal() == Refusal.SNAPSHOT_NO_MESSAGE) {
                 Visitors.unusable(Exchanges.metaData(request));
@@ -76,7 +76,7 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private void answer(AsyncContext exchange, @Nullable Throwable failure) {
+    private void respond(AsyncContext exchange, @Nullable Throwable failure) {
         HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
         try {
             if (failure == null) {
@@ -85,7 +85,7 @@ final class SnapshotServlet extends HttpServlet {
                 guard.refuse((HttpServletRequest) exchange.getRequest(), response, refusalFor(Failures.cause(failure)));
             }
         } catch (IOException e) {
-            LOG.debug("the sender was gone before it got the answer to its snapshot", e);
+            LOG.debug("the sender was gone before it got the response to its snapshot", e);
         } finally {
             Exchanges.complete(exchange);
         }

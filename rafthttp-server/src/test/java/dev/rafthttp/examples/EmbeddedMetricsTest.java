@@ -1,6 +1,5 @@
 package dev.rafthttp.examples;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.RaftCallback;
@@ -10,6 +9,7 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

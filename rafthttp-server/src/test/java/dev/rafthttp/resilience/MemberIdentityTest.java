@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.Protocol;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
@@ -74,7 +74,7 @@ class MemberIdentityTest {
         return URI.create("https://" + host + ":" + member.url().getPort());
     }
 
-    /** The status line of the answer to one request, and the body. */
+    /** The status line of the response to one request, and the body. */
     private static String ask(TestMember member, PeerTls as, String head, byte[] body) throws IOException {
         try (SSLSocket socket = (SSLSocket) TlsMaterial.load(as)
                 .newContext()
@@ -123,7 +123,7 @@ class MemberIdentityTest {
                 .put(snapshot)
                 .array();
 
-        List<String> answers = List.of(
+        List<String> responses = List.of(
                 ask(one, three, from("GET " + Protocol.PULL_MSGAPP_PATH + "/2", 2), new byte[0]),
                 ask(one, three, from("GET " + Protocol.PULL_MESSAGE_PATH + "/2", 2), new byte[0]),
                 ask(one, three, from("POST " + Protocol.PUSH_MSGAPP_PATH, 2), new byte[0]),
@@ -131,8 +131,8 @@ class MemberIdentityTest {
                 ask(one, three, from("POST " + Protocol.PIPELINE_PATH, 2), heartbeat),
                 ask(one, three, from("POST " + Protocol.SNAPSHOT_PATH, 2), posted));
 
-        assertThat(answers)
-                .allSatisfy(answer -> assertThat(answer)
+        assertThat(responses)
+                .allSatisfy(response -> assertThat(response)
                         .isEqualTo(
                                 REFUSED + "\ncertificate of another member (that of member 2 has the name localhost)"));
         // Without a name in the head, the certificate could be checked only after the body has taken memory.

@@ -9,8 +9,6 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotReceiver;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.GeneratedDatabase;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.member.ClusterId;
@@ -19,6 +17,8 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -130,7 +130,7 @@ class PeerTlsTest {
     void shouldCarryADatabaseWhenASnapshotIsSent() throws Exception {
         CRC32C checksum = new CRC32C();
         AtomicLong bytes = new AtomicLong();
-        GeneratedDatabase database = new GeneratedDatabase(1, 10 << 20);
+        GeneratedData database = new GeneratedData(1, 10 << 20);
         try (JettyRaftTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
                 JettyRaftTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
                     for (byte[] part = content.readNBytes(1 << 16);
@@ -172,7 +172,7 @@ class PeerTlsTest {
         TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestCa other = new TestCa("other");
-        PeerTls stranger = other.mutual(folder, "stranger", "127.0.0.1");
+        PeerTls stranger = other.mutual(folder, "unauthenticated client", "127.0.0.1");
         // It trusts the others, but its certificate is of no CA that they trust; so its TLS shows none.
         TestMember three =
                 member(3, PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("one-ca.pem")));
@@ -244,7 +244,7 @@ class PeerTlsTest {
                         MemberBinding.BY_HOST,
                         TlsProtocol.ANY,
                         PeerTls.USUAL_RENEWAL));
-        PeerTls stranger = new TestCa("other").mutual(folder, "stranger", "127.0.0.1");
+        PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
         TestMember two =
                 member(2, PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("one-ca.pem")));
         one.transport().addPeer(two.id(), List.of(two.url()));

@@ -30,7 +30,7 @@ final class SteadyLoad implements AutoCloseable {
             Map.of(MessageType.MsgApp, Lane.MSGAPP, MessageType.MsgHeartbeat, Lane.MESSAGE);
 
     private final Map<Flow, Progress> flows = new ConcurrentHashMap<>();
-    private final Queue<String> mistakes = new ConcurrentLinkedQueue<>();
+    private final Queue<String> errors = new ConcurrentLinkedQueue<>();
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
 
     private record Flow(long from, long to, MessageType type) {}
@@ -52,7 +52,7 @@ final class SteadyLoad implements AutoCloseable {
         Progress progress = progress(flow);
         long expected = progress.received.getAndSet(message.getIndex() + 1);
         if (message.getIndex() < expected || lane != LANES.get(flow.type)) {
-            mistakes.add(flow + " brought " + message.getIndex() + " on the " + lane + " lane: expected " + expected);
+            errors.add(flow + " brought " + message.getIndex() + " on the " + lane + " lane: expected " + expected);
         }
         progress.missing.addAndGet(message.getIndex() - expected);
     }
@@ -96,7 +96,7 @@ final class SteadyLoad implements AutoCloseable {
                         .allSatisfy((flow, progress) -> assertThat(progress.received.get())
                                 .as("%s", flow)
                                 .isEqualTo(progress.sent.get())));
-        assertThat(mistakes).isEmpty();
+        assertThat(errors).isEmpty();
         return flows.values().stream()
                 .mapToLong(progress -> progress.received.get())
                 .sum();

@@ -7,7 +7,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.fixture.Room;
+import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.PeerMetrics;
@@ -39,7 +39,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     private final ThreadLocal<Deque<Message>> read = ThreadLocal.withInitial(ArrayDeque::new);
 
     /** What it has held comes as if it were a post. */
-    final Room room;
+    final Backpressure room;
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();
     final Queue<LinkStatus> slow = new ConcurrentLinkedQueue<>();
@@ -52,7 +52,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     TestMember(long id, BiConsumer<Lane, Message> inbox, UnaryOperator<TransportConfig.Builder> configured) {
         this.id = new MemberId(id);
         this.inbox = inbox;
-        this.room = new Room(message -> inbox.accept(Lane.PIPELINE, message));
+        this.room = new Backpressure(message -> inbox.accept(Lane.PIPELINE, message));
         TransportConfig config = configured
                 .apply(TransportConfig.builder(this.id, new ClusterId(0xcafe)))
                 .build();

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +32,7 @@ class TwoProcessesTest {
         return new TestMember(
                 2,
                 (lane, message) -> {},
-                // A post that cannot connect in time has no answer.
+                // A post that cannot connect in time has no response.
                 builder -> builder.peerUrls(List.of(URI.create(url))).dialTimeout(Duration.ofSeconds(20)));
     }
 

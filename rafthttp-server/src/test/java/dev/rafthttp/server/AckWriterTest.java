@@ -289,7 +289,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldTellOnceAndStillEndTheAnswerWhenTheOutputThrows(Throwable failure) {
+    void shouldTellOnceAndStillEndTheResponseWhenTheOutputThrows(Throwable failure) {
         out.before = buffer -> sneakyThrow(failure);
         receiveMessages(1);
         pass(IDLE.multipliedBy(3));
@@ -301,7 +301,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldStillEndTheAnswerWhenItsOwnerThrowsAtTheNewsThatItIsBroken(Throwable failure) {
+    void shouldStillEndTheResponseWhenItsOwnerThrowsAtTheNewsThatItIsBroken(Throwable failure) {
         acks = new AckWriter(
                 out, receiver, ReceivingMember.PEER, config(), clock, TICK.toNanos(), cause -> sneakyThrow(failure));
         acks.start();
@@ -316,7 +316,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldLeaveTheOutputAloneWhenTheEndOfTheAnswerThrows(Throwable failure) {
+    void shouldLeaveTheOutputAloneWhenTheEndOfTheResponseThrows(Throwable failure) {
         acks.finish(() -> sneakyThrow(failure));
         int written = out.written.size();
 

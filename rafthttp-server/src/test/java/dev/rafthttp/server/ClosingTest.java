@@ -9,11 +9,11 @@ import dev.rafthttp.SnapshotReceiver;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -183,12 +183,12 @@ class ClosingTest {
                         .array());
     }
 
-    private static String answerTo(URI url, byte[] request) throws Exception {
+    private static String responseTo(URI url, byte[] request) throws Exception {
         try (Socket socket = new Socket(url.getHost(), url.getPort())) {
             socket.setSoTimeout(20_000);
             socket.getOutputStream().write(request);
-            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return answer.substring("HTTP/1.1 ".length(), answer.indexOf('\r'));
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return response.substring("HTTP/1.1 ".length(), response.indexOf('\r'));
         }
     }
 
@@ -229,7 +229,7 @@ class ClosingTest {
     }
 
     @Test
-    void shouldWriteTheAnswersOfPostsBeforeItClosesTheirConnections() throws Exception {
+    void shouldWriteTheResponsesOfPostsBeforeItClosesTheirConnections() throws Exception {
         FullRaft raft = new FullRaft();
         JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(30)), raft)
                 .listen("127.0.0.1", 0)
@@ -285,10 +285,10 @@ class ClosingTest {
             // The report keeps the transport closing until it is released.
             transport.send(snapshot());
             await().until(() -> held.get() > 0);
-            assertThat(answerTo(url, postSnapshot())).doesNotStartWith("503");
+            assertThat(responseTo(url, postSnapshot())).doesNotStartWith("503");
             CompletableFuture<Void> closing = CompletableFuture.runAsync(transport::close);
             // Not by a message, which Raft would hold if it came first.
-            await().until(() -> answerTo(url, postSnapshot()).startsWith("503"));
+            await().until(() -> responseTo(url, postSnapshot()).startsWith("503"));
 
             assertAll503(url);
             closing.get(60, TimeUnit.SECONDS);
@@ -303,11 +303,11 @@ class ClosingTest {
 
     private static void assertAll503(URI url) throws Exception {
         assertThat(List.of(
-                        answerTo(url, request("POST " + Protocol.PUSH_MESSAGE_PATH, new byte[0])),
-                        answerTo(url, request("GET /raft/stream/message/2", new byte[0])),
-                        answerTo(url, request("GET /raft/stream/msgapp/2", new byte[0])),
-                        answerTo(url, post(message(MessageType.MsgHeartbeat).build())),
-                        answerTo(url, postSnapshot())))
+                        responseTo(url, request("POST " + Protocol.PUSH_MESSAGE_PATH, new byte[0])),
+                        responseTo(url, request("GET /raft/stream/message/2", new byte[0])),
+                        responseTo(url, request("GET /raft/stream/msgapp/2", new byte[0])),
+                        responseTo(url, post(message(MessageType.MsgHeartbeat).build())),
+                        responseTo(url, postSnapshot())))
                 .allSatisfy(status -> assertThat(status).startsWith("503"));
     }
 }

@@ -98,7 +98,7 @@ class CoupledStreamTest {
     void shouldAnswerNothingBeforeItIsAcceptedOnAnotherThread() throws Exception {
         try (ScriptedPeer reader = asking(StreamType.MSGAPP)) {
             StreamCoupler.StreamRequest request = coupler.next();
-            await().during(Duration.ofMillis(300)).until(() -> !reader.hasAnswer());
+            await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
             assertThat(peer().isAttached(StreamType.MSGAPP)).isFalse();
 
             request.accept();
@@ -123,10 +123,10 @@ class CoupledStreamTest {
         try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
             coupler.next().refuse(cause);
 
-            Answer answer = reader.readAnswer();
-            assertThat(answer.status()).isEqualTo(status);
-            assertThat(answer.body()).isEqualTo(body + "\n");
-            assertThat(answer.header("X-Server-Version")).isEqualTo("3.6.0");
+            Answer response = reader.readResponse();
+            assertThat(response.status()).isEqualTo(status);
+            assertThat(response.body()).isEqualTo(body + "\n");
+            assertThat(response.header("X-Server-Version")).isEqualTo("3.6.0");
         }
         awaitEvents("requested message OUTBOUND");
     }
@@ -145,7 +145,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldCountTheFirstAnswerOnly() throws Exception {
+    void shouldCountTheFirstResponseOnly() throws Exception {
         try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
             StreamCoupler.StreamRequest request = coupler.next();
             request.accept();

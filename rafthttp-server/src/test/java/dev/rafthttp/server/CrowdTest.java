@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Strangers who open connections without end keep no member out, and cut none off. All come from one address. */
+/** Unauthenticated clients who open connections without end keep no member out, and cut none off. All come from one address. */
 class CrowdTest {
     private static final AccessLimits FEW = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
     private static final int CROWD = 4 * FEW.connections();
@@ -80,7 +80,7 @@ class CrowdTest {
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
-            assertThat(slow.readAnswer().status()).isEqualTo(200);
+            assertThat(slow.readResponse().status()).isEqualTo(200);
             slow.send("GET ");
 
             slow.readToEndOfConnection();

@@ -48,7 +48,7 @@ class InboundLeakTest {
             switch (cycle % 5) {
                 case 0 -> {
                     peer.endBody();
-                    peer.readToEndOfAnswer();
+                    peer.readToEndOfResponse();
                 }
                 case 1 -> {
                     peer.sendChunk(new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1});

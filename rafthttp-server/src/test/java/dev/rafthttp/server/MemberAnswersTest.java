@@ -32,12 +32,12 @@ class MemberAnswersTest {
 
     @Test
     void shouldSayThatItIsWellAndWhatTimeItHas() throws Exception {
-        Answer answer = ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
+        Answer response = ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
 
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.header("Content-Type")).isEqualTo("application/json");
-        Matcher health = HEALTH.matcher(answer.body());
-        assertThat(health.matches()).as(answer.body()).isTrue();
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.header("Content-Type")).isEqualTo("application/json");
+        Matcher health = HEALTH.matcher(response.body());
+        assertThat(health.matches()).as(response.body()).isTrue();
         assertThat(Duration.between(Instant.parse(health.group(1)), Instant.now())
                         .abs())
                 .isLessThan(Duration.ofMinutes(1));
@@ -60,11 +60,11 @@ class MemberAnswersTest {
 
     @Test
     void shouldTellItsVersion() throws Exception {
-        Answer answer = get("/version");
+        Answer response = get("/version");
 
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.header("Content-Type")).isEqualTo("application/json");
-        assertThat(answer.body())
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.header("Content-Type")).isEqualTo("application/json");
+        assertThat(response.body())
                 .isEqualTo("{\"etcdserver\":\"3.6.0\",\"etcdcluster\":\"3.0.0\",\"storage\":\"unknown\"}");
     }
 
@@ -72,12 +72,12 @@ class MemberAnswersTest {
     void shouldTellWhoTheMembersAreByID() throws Exception {
         member.addPeer(MemberId.parse("bf6e0f83ce820b52"));
 
-        Answer answer = get("/members");
+        Answer response = get("/members");
 
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.header("Content-Type")).isEqualTo("application/json");
-        assertThat(answer.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
-        assertThat(answer.body())
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.header("Content-Type")).isEqualTo("application/json");
+        assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
+        assertThat(response.body())
                 .isEqualTo("[{\"id\":1,\"peerURLs\":[]},"
                         + "{\"id\":2,\"peerURLs\":[\"http://127.0.0.1:1\"]},"
                         + "{\"id\":13793979767462169426,\"peerURLs\":[\"http://127.0.0.1:1\"]}]\n");
@@ -85,22 +85,22 @@ class MemberAnswersTest {
 
     @Test
     void shouldSayThatNoDowngradeIsUnderWay() throws Exception {
-        Answer answer = get("/downgrade/enabled");
+        Answer response = get("/downgrade/enabled");
 
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.header("Content-Type")).startsWith("text/plain");
-        assertThat(answer.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
-        assertThat(answer.body()).isEqualTo("false");
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.header("Content-Type")).startsWith("text/plain");
+        assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
+        assertThat(response.body()).isEqualTo("false");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/", "/nothing", "/members/", "/members/promote/2", "/version/x", "/raft/", "/health"})
     void shouldSayInPlainTextThatAnythingElseIsNotThere(String path) throws Exception {
-        Answer answer = get(path);
+        Answer response = get(path);
 
-        assertThat(answer.status()).isEqualTo(404);
-        assertThat(answer.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
-        assertThat(answer.body()).isEqualTo("404 page not found\n");
+        assertThat(response.status()).isEqualTo(404);
+        assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
+        assertThat(response.body()).isEqualTo("404 page not found\n");
     }
 
     @Test
@@ -108,11 +108,11 @@ class MemberAnswersTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send("GET /version HTTP/1.1\r\n\r\n");
 
-            Answer answer = peer.readAnswer();
+            Answer response = peer.readResponse();
 
-            assertThat(answer.status()).isEqualTo(400);
-            assertThat(answer.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
-            assertThat(answer.body()).isEqualTo("400 Bad Request\n");
+            assertThat(response.status()).isEqualTo(400);
+            assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
+            assertThat(response.body()).isEqualTo("400 Bad Request\n");
         }
     }
 
@@ -133,11 +133,11 @@ class MemberAnswersTest {
     @ParameterizedTest
     @MethodSource("wrongMethods")
     void shouldAllowOneMethodOnly(String method, String path, String allowed) throws Exception {
-        Answer answer =
+        Answer response =
                 ScriptedPeer.exchange(member, new Request(method, path).with("X-Secret", "echoed"), new byte[0]);
 
-        assertThat(answer.status()).isEqualTo(405);
-        assertThat(answer.header("Allow")).isEqualTo(allowed);
-        assertThat(answer.body()).isEqualTo("Method Not Allowed\n");
+        assertThat(response.status()).isEqualTo(405);
+        assertThat(response.header("Allow")).isEqualTo(allowed);
+        assertThat(response.body()).isEqualTo("Method Not Allowed\n");
     }
 }

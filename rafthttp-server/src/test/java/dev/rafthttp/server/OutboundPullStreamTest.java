@@ -2,8 +2,8 @@ package dev.rafthttp.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.outbound.StreamSink;
+import dev.rafthttp.testkit.Doing;
 import jakarta.servlet.AsyncContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;

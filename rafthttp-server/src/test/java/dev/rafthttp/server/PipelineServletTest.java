@@ -187,14 +187,14 @@ class PipelineServletTest {
             throws Exception {
         given.accept(member);
 
-        Answer answer = ScriptedPeer.exchange(member, request, body);
+        Answer response = ScriptedPeer.exchange(member, request, body);
 
-        assertThat(answer.status()).isEqualTo(status);
-        assertThat(answer.body()).isEqualTo(words + "\n");
-        assertThat(answer.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
-        assertThat(answer.header("X-Content-Type-Options")).isEqualTo("nosniff");
-        assertThat(answer.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
-        assertThat(answer.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
+        assertThat(response.status()).isEqualTo(status);
+        assertThat(response.body()).isEqualTo(words + "\n");
+        assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
+        assertThat(response.header("X-Content-Type-Options")).isEqualTo("nosniff");
+        assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
+        assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
         assertThat(member.processed).isEmpty();
     }
 
@@ -214,7 +214,7 @@ class PipelineServletTest {
             await().until(() -> member.received.bytes() >= body.length - 1 - MemoryBudget.FREE_BYTES);
             peer.send(new byte[] {body[body.length - 1]});
 
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
         assertThat(stack.get())
                 .isNotEmpty()
@@ -222,7 +222,7 @@ class PipelineServletTest {
     }
 
     /**
-     * Such a client writes everything, and looks for an answer after that: what is unread at the close resets the
+     * Such a client writes everything, and looks for a response after that: what is unread at the close resets the
      * answer.
      */
     @ParameterizedTest
@@ -233,11 +233,11 @@ class PipelineServletTest {
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
                 : Request.post(body.length);
         // The server reads what still comes for half a second only, in which a busy machine may not send all of it.
-        Answer answer = await().ignoreExceptionsInstanceOf(IOException.class)
+        Answer response = await().ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> answerAfter(request, body, isChunked), any -> true);
 
-        assertThat(answer.status()).isEqualTo(413);
-        assertThat(answer.body()).isEqualTo(TOO_LARGE + "\n");
+        assertThat(response.status()).isEqualTo(413);
+        assertThat(response.body()).isEqualTo(TOO_LARGE + "\n");
     }
 
     private Answer answerAfter(Request request, byte[] body, boolean isChunked) throws IOException {
@@ -249,7 +249,7 @@ class PipelineServletTest {
             } else {
                 peer.send(body);
             }
-            return peer.readAnswer();
+            return peer.readResponse();
         }
     }
 
@@ -261,9 +261,9 @@ class PipelineServletTest {
             body[i] = 0x3a;
         }
 
-        Answer answer = ScriptedPeer.exchange(member, Request.post(LIMIT), body);
+        Answer response = ScriptedPeer.exchange(member, Request.post(LIMIT), body);
 
-        assertThat(answer.status()).isEqualTo(413);
+        assertThat(response.status()).isEqualTo(413);
         assertThat(member.processed).isEmpty();
         assertThat(member.received.bytes()).isZero();
     }
@@ -278,10 +278,10 @@ class PipelineServletTest {
         MemoryBudget.Charge others = member.received.open();
         others.cover(member.received.maxBytes());
 
-        Answer answer = ScriptedPeer.exchange(member, Request.post(body.length), body);
+        Answer response = ScriptedPeer.exchange(member, Request.post(body.length), body);
 
-        assertThat(answer.status()).isEqualTo(503);
-        assertThat(answer.body()).isEqualTo("no memory for the raft message\n");
+        assertThat(response.status()).isEqualTo(503);
+        assertThat(response.body()).isEqualTo("no memory for the raft message\n");
         // What is small is taken all the same.
         assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 
@@ -294,10 +294,10 @@ class PipelineServletTest {
 
     @Test
     void shouldAnswerWithoutBodyWhenRaftHasTakenTheMessage() throws Exception {
-        Answer answer = ScriptedPeer.exchange(member, post(), BODY);
+        Answer response = ScriptedPeer.exchange(member, post(), BODY);
 
-        assertThat(answer.status()).isEqualTo(204);
-        assertThat(answer.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
+        assertThat(response.status()).isEqualTo(204);
+        assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
         assertThat(member.processed).containsExactly(VOTE);
         assertThat(member.peers.get(ReceivingMember.PEER).status().received()).isEqualTo(1);
     }
@@ -319,11 +319,11 @@ class PipelineServletTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.post(misaddressed.length).bytes());
             peer.send(misaddressed);
-            assertThat(peer.readAnswer().status()).isEqualTo(412);
+            assertThat(peer.readResponse().status()).isEqualTo(412);
 
             peer.send(post().bytes());
             peer.send(BODY);
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
         assertThat(member.processed).containsExactly(VOTE);
         assertThat(member.dropped(Lane.PIPELINE)).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
@@ -336,10 +336,10 @@ class PipelineServletTest {
             peer.send(post().bytes());
             peer.send(BODY);
             await().until(() -> member.room.held() == 1);
-            assertThat(peer.hasAnswer()).isFalse();
+            assertThat(peer.hasResponse()).isFalse();
 
             member.room.release();
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
 
@@ -357,7 +357,8 @@ class PipelineServletTest {
         assertThat(member.introduced).containsOnly(Map.entry(stranger, "http://127.0.0.1:2380"));
         assertThat(member.processed).hasSize(isAllowed ? 2 : 0);
         assertThat(List.of(named, unnamed))
-                .extracting(answer -> answer.status() + " " + answer.body().strip())
+                .extracting(
+                        response -> response.status() + " " + response.body().strip())
                 .containsOnly(isAllowed ? "204 " : "404 error sender not found");
     }
 
@@ -373,7 +374,7 @@ class PipelineServletTest {
                 peer.sendChunk(Arrays.copyOfRange(body, from, Math.min(body.length, from + 1000)));
             }
             peer.endBody();
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
         assertThat(member.processed).containsExactly(large);
     }
@@ -385,17 +386,17 @@ class PipelineServletTest {
             peer.sendChunk(new byte[LIMIT]);
             peer.sendChunk(new byte[1]);
 
-            assertThat(peer.readAnswer().status()).isEqualTo(413);
+            assertThat(peer.readResponse().status()).isEqualTo(413);
         }
         assertThat(member.processed).isEmpty();
     }
 
     @Test
     void shouldRefuseAnExpectedBodyBeforeItIsSentWhenItsLengthIsAboveTheLimit() throws Exception {
-        Answer answer =
+        Answer response =
                 ScriptedPeer.exchange(member, Request.post(LIMIT + 1).with("Expect", "100-continue"), new byte[0]);
 
-        assertThat(answer.status()).isEqualTo(413);
+        assertThat(response.status()).isEqualTo(413);
     }
 
     @Test
@@ -405,9 +406,9 @@ class PipelineServletTest {
             peer.sendChunk(BODY);
             peer.send("no chunk\r\n");
 
-            Answer answer = peer.readAnswer();
-            assertThat(answer.status()).isEqualTo(400);
-            assertThat(answer.body()).isEqualTo("error reading raft message\n");
+            Answer response = peer.readResponse();
+            assertThat(response.status()).isEqualTo(400);
+            assertThat(response.body()).isEqualTo("error reading raft message\n");
         }
         assertThat(member.processed).isEmpty();
     }

@@ -7,11 +7,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.coupling.StreamCoupler;
-import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.Doing;
-import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.fixture.GoldenStream;
-import dev.rafthttp.testkit.Pieces;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
@@ -21,6 +17,10 @@ import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.PeerRegistry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Scheduler;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.ServletOutputStream;
 import jakarta.servlet.WriteListener;
@@ -100,7 +100,7 @@ public class PostFuzzTest {
         void check() {
             PROCESSED.clear();
             checkHeadOfStream();
-            HttpServletRequest request = Doing.as(HttpServletRequest.class, this::answerOfRequest);
+            HttpServletRequest request = Doing.as(HttpServletRequest.class, this::responseOfRequest);
             try {
                 GUARD.checkCluster(request);
                 Optional<Peer> sender = GUARD.postSender(request);
@@ -123,7 +123,7 @@ public class PostFuzzTest {
         }
 
         private void checkHeadOfStream() {
-            HttpServletRequest request = Doing.as(HttpServletRequest.class, this::answerOfRequest);
+            HttpServletRequest request = Doing.as(HttpServletRequest.class, this::responseOfRequest);
             try {
                 assertThat(GUARD.streamSender(headers.get("X-Server-From"), request))
                         .isSameAs(KNOWN);
@@ -137,7 +137,7 @@ public class PostFuzzTest {
                     ENVIRONMENT,
                     GUARD,
                     sender,
-                    Doing.as(AsyncContext.class, this::answerOfExchange),
+                    Doing.as(AsyncContext.class, this::responseOfExchange),
                     Doing.as(ConnectionMetaData.class, (method, given) -> {
                         assertThat(method).as("the connection is to stay").isEqualTo("getAttribute");
                         return null;
@@ -164,10 +164,10 @@ public class PostFuzzTest {
             }
         }
 
-        private Object answerOfExchange(String method, Object[] given) {
+        private Object responseOfExchange(String method, Object[] given) {
             return switch (method) {
-                case "getRequest" -> Doing.as(HttpServletRequest.class, this::answerOfRequest);
-                case "getResponse" -> Doing.as(HttpServletResponse.class, this::answerOfResponse);
+                case "getRequest" -> Doing.as(HttpServletRequest.class, this::responseOfRequest);
+                case "getResponse" -> Doing.as(HttpServletResponse.class, this::responseOfResponse);
                 case "complete" -> {
                     completions++;
                     yield null;
@@ -176,7 +176,7 @@ public class PostFuzzTest {
             };
         }
 
-        private Object answerOfRequest(String method, Object[] given) {
+        private Object responseOfRequest(String method, Object[] given) {
             return switch (method) {
                 case "getHeader" -> headers.get((String) given[0]);
                 case "getHeaders" -> {
@@ -191,7 +191,7 @@ public class PostFuzzTest {
             };
         }
 
-        private Object answerOfResponse(String method, Object[] given) {
+        private Object responseOfResponse(String method, Object[] given) {
             switch (method) {
                 case "setStatus" -> statuses.add((Integer) given[0]);
                 case "getOutputStream" -> {
@@ -238,7 +238,7 @@ public class PostFuzzTest {
         });
     }
 
-    /** Takes the words of an answer. */
+    /** Takes the words of a response. */
     private static final class Discarded extends ServletOutputStream {
         @Override
         public boolean isReady() {

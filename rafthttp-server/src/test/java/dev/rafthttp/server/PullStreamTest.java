@@ -298,8 +298,8 @@ class PullStreamTest {
             assertThat(messages.isCut()).isTrue();
             assertThat(msgApps.isCut()).isTrue();
         }
-        Answer answer = ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
-        assertThat(answer.body()).isEqualTo("error sender not found\n");
+        Answer response = ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
+        assertThat(response.body()).isEqualTo("error sender not found\n");
         await().until(() -> member.connections() == 0);
     }
 

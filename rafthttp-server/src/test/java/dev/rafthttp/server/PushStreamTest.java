@@ -100,13 +100,13 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldEndTheAnswerWithTheLastCountWhenTheSenderEndsItsBody() throws Exception {
+    void shouldEndTheResponseWithTheLastCountWhenTheSenderEndsItsBody() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2), frames.message(3)));
             peer.endBody();
 
-            assertThat(peer.readToEndOfAnswer()).isEqualTo(3);
+            assertThat(peer.readToEndOfResponse()).isEqualTo(3);
         }
     }
 
@@ -115,12 +115,12 @@ class PushStreamTest {
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             peer.endBody();
-            peer.readToEndOfAnswer();
+            peer.readToEndOfResponse();
             // What would close the stream, were it still one.
             ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
 
             peer.send(new Request("GET", Protocol.PROBING_PATH).bytes());
-            assertThat(peer.readAnswer().status()).isEqualTo(200);
+            assertThat(peer.readResponse().status()).isEqualTo(200);
         }
     }
 
@@ -135,7 +135,7 @@ class PushStreamTest {
                     own));
             peer.endBody();
 
-            assertThat(peer.readToEndOfAnswer()).isEqualTo(1);
+            assertThat(peer.readToEndOfResponse()).isEqualTo(1);
         }
         assertThat(member.processed).containsExactly(own);
         assertThat(member.dropped(Lane.MESSAGE))

@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.server.ScriptedPeer.Request;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

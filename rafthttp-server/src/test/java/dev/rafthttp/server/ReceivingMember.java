@@ -9,7 +9,7 @@ import dev.rafthttp.TransportConfig;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.fixture.Room;
+import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
@@ -58,7 +58,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
     final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
-    final Room room = new Room(processed::add);
+    final Backpressure room = new Backpressure(processed::add);
     final MemoryBudget received = new MemoryBudget(256 << 20);
     volatile boolean running = true;
 

@@ -35,10 +35,10 @@ final class ScriptedPeer implements AutoCloseable {
         in = new BufferedInputStream(socket.getInputStream());
     }
 
-    /** The head of an answer. Header names in lower case. */
+    /** The head of a response. Header names in lower case. */
     record Head(int status, Map<String, String> headers) {}
 
-    /** An answer that is not a stream. */
+    /** A response that is not a stream. */
     record Answer(Head head, String body) {
         int status() {
             return head.status;
@@ -132,12 +132,12 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    /** Sends one request and reads its answer. */
+    /** Sends one request and reads its response. */
     static Answer exchange(ReceivingMember member, Request request, byte[] body) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());
             peer.send(body);
-            return peer.readAnswer();
+            return peer.readResponse();
         }
     }
 
@@ -175,7 +175,7 @@ final class ScriptedPeer implements AutoCloseable {
         return new Head(Integer.parseInt(statusLine.split(" ")[1]), headers);
     }
 
-    boolean hasAnswer() throws IOException {
+    boolean hasResponse() throws IOException {
         return in.available() > 0;
     }
 
@@ -191,24 +191,24 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    Answer readAnswer() throws IOException {
+    Answer readResponse() throws IOException {
         Head head = readHead();
         int length = Integer.parseInt(head.headers.getOrDefault("content-length", "0"));
         byte[] body = in.readNBytes(length);
         return new Answer(head, new String(body, StandardCharsets.US_ASCII));
     }
 
-    /** The next acknowledgement of a stream's answer; throws if the answer has ended. */
+    /** The next acknowledgement of a stream's response; throws if the response has ended. */
     long readAck() throws IOException {
         return ByteBuffer.wrap(readBytes(Long.BYTES)).getLong();
     }
 
-    /** The next bytes of a stream's answer, without its chunks' heads; throws if the answer ends before. */
+    /** The next bytes of a stream's response, without its chunks' heads; throws if the response ends before. */
     byte[] readBytes(int count) throws IOException {
         byte[] bytes = new byte[count];
         for (int at = 0; at < count; ) {
             if (!chunk.hasRemaining() && !readChunk()) {
-                throw new EOFException("the answer ended");
+                throw new EOFException("the response ended");
             }
             int more = Math.min(chunk.remaining(), count - at);
             chunk.get(bytes, at, more);
@@ -230,7 +230,7 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    /** Reads the next chunk of an answer; false if it was the last. */
+    /** Reads the next chunk of a response; false if it was the last. */
     private boolean readChunk() throws IOException {
         // A chunk's closing line break may come with the next chunk only.
         String line = readLine();
@@ -243,8 +243,8 @@ final class ScriptedPeer implements AutoCloseable {
         return length > 0;
     }
 
-    /** Reads a stream's answer to its proper end; the last acknowledgement in it. */
-    long readToEndOfAnswer() throws IOException {
+    /** Reads a stream's response to its proper end; the last acknowledgement in it. */
+    long readToEndOfResponse() throws IOException {
         ByteArrayOutputStream acks = new ByteArrayOutputStream();
         do {
             acks.write(chunk.array(), chunk.position(), chunk.remaining());
@@ -252,7 +252,7 @@ final class ScriptedPeer implements AutoCloseable {
         return ByteBuffer.wrap(acks.toByteArray()).getLong(acks.size() - Long.BYTES);
     }
 
-    /** Reads until the connection ends; whether it was cut within an answer rather than ended by it. */
+    /** Reads until the connection ends; whether it was cut within a response rather than ended by it. */
     boolean isCut() throws IOException {
         long start = System.nanoTime();
         try {

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
 import dev.rafthttp.jetty.BodyPace;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

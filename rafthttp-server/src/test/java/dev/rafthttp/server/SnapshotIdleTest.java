@@ -68,7 +68,7 @@ class SnapshotIdleTest {
             peer.send(withLength(BODY.length).bytes());
             peer.send(BODY);
 
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
 

@@ -26,14 +26,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A front that stores nothing. It sends each snapshot on while it arrives, in the name of its sender. */
+/** A frontend that stores nothing. It sends each snapshot on while it arrives, in the name of its sender. */
 class SnapshotPassThroughTest {
     private static final byte[] DATABASE = database();
     private static final byte[] BODY = body(MESSAGE, DATABASE);
 
-    private final ReceivingMember front = new ReceivingMember();
+    private final ReceivingMember frontend = new ReceivingMember();
     private final ReceivingMember target = new ReceivingMember();
-    private final JettyRaftTransport standIn = JettyRaftTransport.builder(
+    private final JettyRaftTransport proxy = JettyRaftTransport.builder(
                     TransportConfig.builder(ReceivingMember.PEER, new ClusterId(0xcafe))
                             .dialTimeout(Duration.ofSeconds(30))
                             .build(),
@@ -55,29 +55,29 @@ class SnapshotPassThroughTest {
     void start() {
         store = new FileSnapshotStore(folder);
         target.snapshots = SnapshotReceiver.storing(store, target);
-        front.snapshots = (snapshot, database) -> {
-            standIn.sendSnapshot(snapshot, database, -1).toCompletableFuture().get();
+        frontend.snapshots = (snapshot, database) -> {
+            proxy.sendSnapshot(snapshot, database, -1).toCompletableFuture().get();
             return RaftCallback.TAKEN;
         };
-        standIn.addPeer(ReceivingMember.ID, List.of(target.url()));
-        standIn.start();
+        proxy.addPeer(ReceivingMember.ID, List.of(target.url()));
+        proxy.start();
     }
 
     @AfterEach
     void close() {
-        front.close();
-        standIn.close();
+        frontend.close();
+        proxy.close();
         target.close();
     }
 
     private Answer exchange() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(front.url())) {
+        try (ScriptedPeer peer = new ScriptedPeer(frontend.url())) {
             peer.send(chunked().bytes());
             for (int from = 0; from < BODY.length; from += 100_000) {
                 peer.sendChunk(Arrays.copyOfRange(BODY, from, Math.min(BODY.length, from + 100_000)));
             }
             peer.endBody();
-            return peer.readAnswer();
+            return peer.readResponse();
         }
     }
 
@@ -87,17 +87,17 @@ class SnapshotPassThroughTest {
 
         assertThat(target.processed).containsExactly(MESSAGE);
         assertThat(store.path(6, 42)).hasBinaryContent(DATABASE);
-        assertThat(front.processed).isEmpty();
+        assertThat(frontend.processed).isEmpty();
     }
 
     @Test
     void shouldTellTheSenderWhenTheTargetSaysItWasRemoved() throws Exception {
         target.removed.add(ReceivingMember.PEER);
 
-        Answer answer = exchange();
+        Answer response = exchange();
 
-        assertThat(answer.status()).isEqualTo(403);
-        assertThat(answer.body()).isEqualTo("cannot process message from removed member\n");
+        assertThat(response.status()).isEqualTo(403);
+        assertThat(response.body()).isEqualTo("cannot process message from removed member\n");
     }
 
     @Test
@@ -106,25 +106,25 @@ class SnapshotPassThroughTest {
             throw new IllegalStateException("stopped");
         };
 
-        Answer answer = exchange();
+        Answer response = exchange();
 
-        assertThat(answer.status()).isEqualTo(500);
-        assertThat(answer.body())
+        assertThat(response.status()).isEqualTo(500);
+        assertThat(response.body())
                 .isEqualTo("failed to process raft message (peer 1 at " + target.url()
                         + " answered 500 \"failed to process raft message (stopped)\")\n");
     }
 
     @Test
     void shouldStoreNothingWhenTheSenderGoesAway() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(front.url())) {
+        try (ScriptedPeer peer = new ScriptedPeer(frontend.url())) {
             peer.send(chunked().bytes());
             peer.sendChunk(BODY);
         }
 
-        await().until(() -> target.snapshotOutcomes.size() == 1 && front.snapshotOutcomes.size() == 1);
+        await().until(() -> target.snapshotOutcomes.size() == 1 && frontend.snapshotOutcomes.size() == 1);
 
         assertThat(target.snapshotOutcomes.element()).startsWith("failed ");
-        assertThat(front.snapshotOutcomes.element()).startsWith("failed ");
+        assertThat(frontend.snapshotOutcomes.element()).startsWith("failed ");
         assertThat(target.processed).isEmpty();
         try (Stream<Path> files = Files.list(folder)) {
             assertThat(files).isEmpty();

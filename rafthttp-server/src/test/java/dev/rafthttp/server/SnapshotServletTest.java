@@ -124,7 +124,7 @@ class SnapshotServletTest {
             }
             peer.endBody();
 
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
         Message message = member.processed.element();
         assertThat(message.toByteArray()).isEqualTo(Arrays.copyOfRange(golden, Long.BYTES, Long.BYTES + length));
@@ -139,10 +139,10 @@ class SnapshotServletTest {
 
     @Test
     void shouldStoreAndProcessAndCountWhenABodyHasALength() throws Exception {
-        Answer answer = ScriptedPeer.exchange(member, post(), BODY);
+        Answer response = ScriptedPeer.exchange(member, post(), BODY);
 
-        assertThat(answer.status()).isEqualTo(204);
-        assertThat(answer.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
+        assertThat(response.status()).isEqualTo(204);
+        assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
         assertThat(store.path(6, 42)).hasBinaryContent(DATABASE);
         assertThat(member.processed).containsExactly(MESSAGE);
         assertThat(member.snapshotOutcomes).containsExactly("received " + BODY.length);
@@ -151,9 +151,9 @@ class SnapshotServletTest {
 
     @Test
     void shouldTakeAnEmptyDatabase() throws Exception {
-        Answer answer = ScriptedPeer.exchange(member, withLength(HEAD), Arrays.copyOf(BODY, HEAD));
+        Answer response = ScriptedPeer.exchange(member, withLength(HEAD), Arrays.copyOf(BODY, HEAD));
 
-        assertThat(answer.status()).isEqualTo(204);
+        assertThat(response.status()).isEqualTo(204);
         assertThat(store.path(6, 42)).isEmptyFile();
     }
 
@@ -163,7 +163,7 @@ class SnapshotServletTest {
             for (int i = 0; i < 3; i++) {
                 peer.send(post().bytes());
                 peer.send(BODY);
-                assertThat(peer.readAnswer().status()).isEqualTo(204);
+                assertThat(peer.readResponse().status()).isEqualTo(204);
             }
         }
         assertThat(member.processed).hasSize(3);
@@ -175,7 +175,7 @@ class SnapshotServletTest {
             peer.send(post().with("Expect", "100-continue").bytes());
             assertThat(peer.readHead().status()).isEqualTo(100);
             peer.send(BODY);
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
 
@@ -187,10 +187,10 @@ class SnapshotServletTest {
             peer.send(BODY);
             await().until(() -> member.room.held() == 1);
             assertThat(store.path(6, 42)).hasBinaryContent(DATABASE);
-            assertThat(peer.hasAnswer()).isFalse();
+            assertThat(peer.hasResponse()).isFalse();
 
             member.room.release();
-            assertThat(peer.readAnswer().status()).isEqualTo(204);
+            assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
 
@@ -348,13 +348,13 @@ class SnapshotServletTest {
             throws Exception {
         given.accept(member);
 
-        Answer answer = ScriptedPeer.exchange(member, request, body);
+        Answer response = ScriptedPeer.exchange(member, request, body);
 
-        assertThat(answer.status()).isEqualTo(status);
-        assertThat(answer.body()).isEqualTo(words + "\n");
-        assertThat(answer.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
-        assertThat(answer.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
-        assertThat(answer.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
+        assertThat(response.status()).isEqualTo(status);
+        assertThat(response.body()).isEqualTo(words + "\n");
+        assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
+        assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
+        assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
         assertThat(member.processed).isEmpty();
     }
 
@@ -373,10 +373,10 @@ class SnapshotServletTest {
     void shouldRefuseWhenTheStoreFails() throws Exception {
         Files.delete(folder);
 
-        Answer answer = ScriptedPeer.exchange(member, post(), BODY);
+        Answer response = ScriptedPeer.exchange(member, post(), BODY);
 
-        assertThat(answer.status()).isEqualTo(500);
-        assertThat(answer.body()).startsWith("failed to save KV snapshot (").contains(folder.toString());
+        assertThat(response.status()).isEqualTo(500);
+        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains(folder.toString());
         assertThat(member.processed).isEmpty();
         assertThat(member.snapshotOutcomes).containsExactly("failed " + HEAD);
         Files.createDirectory(folder);
@@ -442,7 +442,7 @@ class SnapshotServletTest {
             peer.sendChunk(BODY);
             peer.send("no chunk\r\n");
 
-            assertThat(peer.readAnswer().status()).isEqualTo(500);
+            assertThat(peer.readResponse().status()).isEqualTo(500);
         }
         expectNothingTaken();
     }
@@ -463,7 +463,7 @@ class SnapshotServletTest {
             peer.sendChunk(BODY);
             peer.send("no chunk\r\n");
 
-            assertThat(peer.readAnswer().status()).isEqualTo(500);
+            assertThat(peer.readResponse().status()).isEqualTo(500);
         }
         assertThat(member.snapshotOutcomes).containsExactly("failed " + BODY.length);
     }
@@ -472,7 +472,7 @@ class SnapshotServletTest {
     void shouldEndTheConnectionWhenTheSenderIsSilentAfterARefusal() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunked().with(Protocol.CLUSTER_ID, "beef").bytes());
-            assertThat(peer.readAnswer().status()).isEqualTo(412);
+            assertThat(peer.readResponse().status()).isEqualTo(412);
 
             peer.readToEndOfConnection();
         }
@@ -490,9 +490,9 @@ class SnapshotServletTest {
             }
             await().until(() -> stored().size() == SnapshotSlots.PER_SENDER);
 
-            Answer answer = ScriptedPeer.exchange(member, post(), BODY);
-            assertThat(answer.status()).isEqualTo(503);
-            assertThat(answer.body()).isEqualTo("too many snapshots are being received\n");
+            Answer response = ScriptedPeer.exchange(member, post(), BODY);
+            assertThat(response.status()).isEqualTo(503);
+            assertThat(response.body()).isEqualTo("too many snapshots are being received\n");
             byte[] vote = Frames.message(MessageType.MsgVote, 7).toByteArray();
             assertThat(ScriptedPeer.exchange(member, Request.post(vote.length), vote)
                             .status())

@@ -7,9 +7,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.server.ScriptedPeer.Answer;
 import dev.rafthttp.server.ScriptedPeer.Request;
+import dev.rafthttp.testkit.LogLines;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -243,8 +243,8 @@ class StreamEndTest {
             assertThat(messages.isCut()).isTrue();
             assertThat(msgApps.isCut()).isTrue();
         }
-        Answer answer = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
-        assertThat(answer.body()).isEqualTo(Protocol.SENDER_NOT_FOUND + "\n");
+        Answer response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
+        assertThat(response.body()).isEqualTo(Protocol.SENDER_NOT_FOUND + "\n");
     }
 
     @Test

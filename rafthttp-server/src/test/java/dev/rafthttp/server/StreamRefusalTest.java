@@ -186,15 +186,15 @@ class StreamRefusalTest {
             throws Exception {
         given.accept(member);
 
-        Answer answer = ScriptedPeer.exchange(member, request, NO_BODY);
+        Answer response = ScriptedPeer.exchange(member, request, NO_BODY);
 
-        assertThat(answer.status()).isEqualTo(status);
-        assertThat(answer.body()).isEqualTo(body + "\n");
-        assertThat(answer.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
-        assertThat(answer.header("X-Content-Type-Options")).isEqualTo("nosniff");
-        assertThat(answer.header("X-Server-Version")).isEqualTo("3.6.1");
-        assertThat(answer.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
-        assertThat(answer.header("Allow")).isEqualTo(status == 405 ? allowed : null);
+        assertThat(response.status()).isEqualTo(status);
+        assertThat(response.body()).isEqualTo(body + "\n");
+        assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
+        assertThat(response.header("X-Content-Type-Options")).isEqualTo("nosniff");
+        assertThat(response.header("X-Server-Version")).isEqualTo("3.6.1");
+        assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
+        assertThat(response.header("Allow")).isEqualTo(status == 405 ? allowed : null);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -231,10 +231,10 @@ class StreamRefusalTest {
     @Test
     void shouldRefuseAPushedStreamWhenThePeerIsOfEtcdsDialect() throws Exception {
         try (ReceivingMember amongEtcd = etcdMember()) {
-            Answer answer = ScriptedPeer.exchange(amongEtcd, push(), NO_BODY);
+            Answer response = ScriptedPeer.exchange(amongEtcd, push(), NO_BODY);
 
-            assertThat(answer.status()).isEqualTo(412);
-            assertThat(answer.body()).isEqualTo("dialect mismatch\n");
+            assertThat(response.status()).isEqualTo(412);
+            assertThat(response.body()).isEqualTo("dialect mismatch\n");
         }
     }
 

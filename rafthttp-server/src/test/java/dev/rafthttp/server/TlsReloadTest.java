@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.TlsReloader;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import java.io.BufferedReader;
@@ -56,7 +56,7 @@ class TlsReloadTest {
     void start() throws Exception {
         files = ca.mutual(folder, "member", "127.0.0.1");
         peer = ca.mutual(folder, "peer", "127.0.0.1");
-        stranger = other.mutual(folder, "stranger", "127.0.0.1");
+        stranger = other.mutual(folder, "unauthenticated client", "127.0.0.1");
         LifeCycle.start(threads);
         TlsReloader reloader = new TlsReloader(files, scheduler, Runnable::run);
         server = new RaftHttpServer(
@@ -94,7 +94,7 @@ class TlsReloadTest {
             in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
         }
 
-        /** In TLS 1.3 only the answer shows that the server has taken the certificate. */
+        /** In TLS 1.3 only the response shows that the server has taken the certificate. */
         String probe() throws IOException {
             String request = "GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: any\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));

@@ -1,9 +1,9 @@
 package dev.rafthttp.cli;
 
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.decode.DecodeCommand;
-import dev.rafthttp.cli.sidecar.SidecarCommand;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.relay.RelayCommand;
+import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.tap.TapCommand;
 import dev.rafthttp.cli.trace.CheckCommand;
 import dev.rafthttp.cli.trace.RecordCommand;
@@ -79,15 +79,15 @@ public final class Main {
                 environment,
                 out,
                 err,
-                mistakes -> List.of(
-                        new SidecarCommand(mistakes, stop),
-                        new RelayCommand(mistakes, out, err, stop),
-                        new TapCommand(mistakes, out, stop),
-                        new DecodeCommand(mistakes, System.in, out, err),
-                        new RecordCommand(mistakes, stop),
-                        new CheckCommand(mistakes, out, err),
-                        new ReplayCommand(mistakes, out, err, stop),
-                        new VerifyNodeCommand(mistakes, out, stop),
-                        new MemberIdCommand(mistakes, out)));
+                errors -> List.of(
+                        new SidecarCommand(errors, stop),
+                        new RelayCommand(errors, out, err, stop),
+                        new TapCommand(errors, out, stop),
+                        new DecodeCommand(errors, System.in, out, err),
+                        new RecordCommand(errors, stop),
+                        new CheckCommand(errors, out, err),
+                        new ReplayCommand(errors, out, err, stop),
+                        new VerifyNodeCommand(errors, out, stop),
+                        new MemberIdCommand(errors, out)));
     }
 }

@@ -1,8 +1,8 @@
 package dev.rafthttp.cli;
 
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.MemberOptions;
-import dev.rafthttp.admin.config.Mistakes;
 import java.io.PrintStream;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
                         + " member that joined later has another ID; \"etcdctl member list\" shows it.",
         exitCodeList = {"0:the IDs were printed", Commands.EXIT_2})
 final class MemberIdCommand implements Callable<Integer> {
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final PrintStream out;
 
     @Mixin
@@ -29,15 +29,15 @@ final class MemberIdCommand implements Callable<Integer> {
             description = "print decimal IDs, as messages in JSON have them; everywhere else IDs are hexadecimal")
     private boolean decimal;
 
-    MemberIdCommand(Mistakes mistakes, PrintStream out) {
-        this.mistakes = mistakes;
+    MemberIdCommand(ValidationErrors errors, PrintStream out) {
+        this.errors = errors;
         this.out = out;
     }
 
     @Override
     public Integer call() {
-        MemberOptions.Cluster cluster = member.check("", mistakes);
-        mistakes.throwIfAny();
+        MemberOptions.Cluster cluster = member.check("", errors);
+        errors.throwIfAny();
         print("member", Objects.requireNonNull(cluster.self()).value());
         print("cluster", cluster.id().value());
         return 0;

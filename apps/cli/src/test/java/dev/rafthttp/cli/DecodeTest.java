@@ -1,11 +1,11 @@
 package dev.rafthttp.cli;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.testkit.Checkout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -202,7 +202,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldNameEveryMistakeWhenOptionsAreWrong() {
+    void shouldNameEveryErrorWhenOptionsAreWrong() {
         int status = run("decode", "--stream=http", "--local=xyz");
 
         assertThat(status).isEqualTo(2);

@@ -67,7 +67,7 @@ class MainTest {
     }
 
     @Test
-    void shouldNameEveryMistakeOnALineOfItsOwnWhenThereAreSeveral() {
+    void shouldNameEveryErrorOnALineOfItsOwnWhenThereAreSeveral() {
         int status = run(
                 "relay",
                 "--initial-cluster=a=http://127.0.0.1:11380,b=ftp://127.0.0.1:1,c",
@@ -333,7 +333,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTakeTlsFromWhereverItIsGivenAndNameEveryMistakeInIt() throws IOException {
+    void shouldTakeTlsFromWhereverItIsGivenAndNameEveryErrorInIt() throws IOException {
         String config = file("peer-key-file: " + folder.resolve("a.key") + "\npeer-client-cert-auth: true\n");
         environment.put("RAFTHTTP_PEER_CERT_FILE", folder.resolve("a.pem").toString());
 

@@ -112,11 +112,11 @@ class TapCommandTest {
                             + "Content-Type: application/json\r\nContent-Length: " + MESSAGE.length() + "\r\n\r\n"
                             + MESSAGE)
                     .getBytes(StandardCharsets.US_ASCII)));
-            ByteBuffer answer = ByteBuffer.allocate(1 << 10);
-            while (channel.read(answer) >= 0) {
+            ByteBuffer response = ByteBuffer.allocate(1 << 10);
+            while (channel.read(response) >= 0) {
                 // To its end.
             }
-            assertThat(new String(answer.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
+            assertThat(new String(response.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
         }
     }
 
@@ -168,7 +168,7 @@ class TapCommandTest {
     }
 
     @Test
-    void shouldNameEveryMistakeWhenOptionsAreWrong() throws Exception {
+    void shouldNameEveryErrorWhenOptionsAreWrong() throws Exception {
         Running tap = run(
                 new CountDownLatch(1),
                 "tap",

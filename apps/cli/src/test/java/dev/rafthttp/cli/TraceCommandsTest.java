@@ -74,7 +74,7 @@ class TraceCommandsTest {
     }
 
     @Test
-    void shouldNameEveryMistakeWhenAReplayHasWrongOptions() {
+    void shouldNameEveryErrorWhenAReplayHasWrongOptions() {
         assertThat(run("replay", "--to=ftp://h:1", "trace")).isEqualTo(2);
         assertThat(run("replay", "--to=http://h/raft", "--member-id=xyz", "trace"))
                 .isEqualTo(2);

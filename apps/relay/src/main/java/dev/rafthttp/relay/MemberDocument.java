@@ -2,11 +2,11 @@ package dev.rafthttp.relay;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.state.ChangesFile;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
-import dev.rafthttp.admin.state.ChangesFile;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,10 +17,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member in JSON, for the file and the API. Its form is {@code {"name": …, "front": URL or [URL…], "target" or
+ * A member in JSON, for the file and the API. Its form is {@code {"name": …, "frontend": URL or [URL…], "target" or
  * "uplink": URL}}.
  */
-record MemberDocument(MemberId id, String name, List<URI> front, Optional<URI> target, Optional<URI> uplink) {
+record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink) {
 
     /** The file in which a relay keeps the members that were added and removed at run time. */
     static ChangesFile<RelayMember> file(Path folder, Topology topology) {
@@ -38,50 +38,50 @@ record MemberDocument(MemberId id, String name, List<URI> front, Optional<URI> t
         return new MemberDocument(
                 member.id(),
                 member.name(),
-                member.fronts(),
+                member.frontends(),
                 nextHop.filter(url -> isDirect),
                 nextHop.filter(url -> !isDirect));
     }
 
-    /** @throws IllegalArgumentException naming every mistake, with the value and what is expected */
+    /** @throws IllegalArgumentException naming every error, with the value and what is expected */
     static RelayMember parse(MemberId id, JsonObject json, Topology topology) {
         String hop = topology.nextHopName(id);
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         Set<String> unknown = new TreeSet<>(json.keySet());
-        unknown.removeAll(Set.of("id", "name", "front", hop));
+        unknown.removeAll(Set.of("id", "name", "frontend", hop));
         for (String field : unknown) {
-            mistakes.add("\"" + field + "\": expected only name, front and " + hop);
+            errors.add("\"" + field + "\": expected only name, frontend and " + hop);
         }
         String name = string(json.get("name"));
         if (name.isBlank() || name.contains("=") || name.contains(",")) {
-            mistakes.add("name " + json.get("name") + ": expected a name without '=' and ','");
+            errors.add("name " + json.get("name") + ": expected a name without '=' and ','");
         }
         String scheme = topology.scheme();
-        List<URI> fronts = urls("front", json.get("front"), scheme, mistakes);
-        List<URI> nextHop = urls(hop, json.get(hop), scheme, mistakes);
-        if (fronts.isEmpty() && mistakes.isEmpty()) {
-            mistakes.add("front: expected at least one " + HttpUrl.expected(scheme));
+        List<URI> frontends = urls("frontend", json.get("frontend"), scheme, errors);
+        List<URI> nextHop = urls(hop, json.get(hop), scheme, errors);
+        if (frontends.isEmpty() && errors.isEmpty()) {
+            errors.add("frontend: expected at least one " + HttpUrl.expected(scheme));
         }
-        if (nextHop.size() != 1 && mistakes.isEmpty()) {
-            mistakes.add(hop + ": expected one " + HttpUrl.expected(scheme));
+        if (nextHop.size() != 1 && errors.isEmpty()) {
+            errors.add(hop + ": expected one " + HttpUrl.expected(scheme));
         }
-        if (mistakes.isEmpty() && fronts.contains(nextHop.get(0))) {
-            mistakes.add(hop + " \"" + nextHop.get(0) + "\": expected another URL than the front");
+        if (errors.isEmpty() && frontends.contains(nextHop.get(0))) {
+            errors.add(hop + " \"" + nextHop.get(0) + "\": expected another URL than the frontend");
         }
-        if (!mistakes.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", mistakes));
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", errors));
         }
-        return new RelayMember(id, name, fronts, nextHop.get(0));
+        return new RelayMember(id, name, frontends, nextHop.get(0));
     }
 
     private static String string(@Nullable JsonElement element) {
         return element != null && element.isJsonPrimitive() ? element.getAsString() : "";
     }
 
-    private static List<URI> urls(String field, @Nullable JsonElement element, String scheme, List<String> mistakes) {
+    private static List<URI> urls(String field, @Nullable JsonElement element, String scheme, List<String> errors) {
         List<URI> urls = new ArrayList<>();
         if (element == null) {
-            mistakes.add(field + " is missing: expected " + HttpUrl.expected(scheme));
+            errors.add(field + " is missing: expected " + HttpUrl.expected(scheme));
             return urls;
         }
         List<JsonElement> elements =
@@ -90,7 +90,7 @@ record MemberDocument(MemberId id, String name, List<URI> front, Optional<URI> t
             try {
                 urls.add(HttpUrl.parse(string(each), scheme));
             } catch (IllegalArgumentException e) {
-                mistakes.add(field + " " + each + ": expected " + HttpUrl.expected(scheme) + "; " + e.getMessage());
+                errors.add(field + " " + each + ": expected " + HttpUrl.expected(scheme) + "; " + e.getMessage());
             }
         }
         return urls;

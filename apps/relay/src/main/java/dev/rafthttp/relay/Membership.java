@@ -1,15 +1,15 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.RefusedRequestException;
-import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.StandIns;
-import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.Optional;
  * The members: at first those of the options, with the changes that were made at run time and kept on disk; later those
  * that the API sets.
  *
- * <p>One change at a time is made, under this object's lock, which is held while names are looked up, stand-ins change
+ * <p>One change at a time is made, under this object's lock, which is held while names are looked up, member proxies change
  * and the file is written. Readers take no lock: they see the members either before a change or after it.
  */
 final class Membership {
@@ -29,7 +29,7 @@ final class Membership {
     private final URI api;
     private final int max;
     private final ChangesFile<RelayMember> file;
-    private final StandIns standIns;
+    private final MemberProxies proxies;
     private final ChangesFile.Changes<RelayMember> changes;
 
     /** This map is never changed; a new map replaces it. */
@@ -39,13 +39,13 @@ final class Membership {
      * @param names gets the names of the members
      * @throws StateFileException if there is a file of members that cannot be read
      */
-    Membership(LogNames names, RelayOptions options, ChangesFile<RelayMember> file, StandIns standIns) {
+    Membership(LogNames names, RelayOptions options, ChangesFile<RelayMember> file, MemberProxies proxies) {
         this.names = names;
         this.topology = options.topology();
         this.api = options.listenNode();
         this.max = options.limits().peers();
         this.file = file;
-        this.standIns = standIns;
+        this.proxies = proxies;
         this.changes = file.read();
         Map<MemberId, RelayMember> all = new LinkedHashMap<>();
         options.members().forEach(member -> all.put(member.id(), member));
@@ -55,11 +55,11 @@ final class Membership {
         all.values().forEach(member -> names.put(member.id(), member.name()));
     }
 
-    /** Starts the stand-ins. */
+    /** Starts the member proxies. */
     synchronized void start() {
-        // This must come before any front listens.
-        changes.removed().forEach(standIns::remove);
-        standIns.start(members.values());
+        // This must come before any frontend listens.
+        changes.removed().forEach(proxies::remove);
+        proxies.start(members.values());
     }
 
     List<RelayMember> all() {
@@ -83,7 +83,7 @@ final class Membership {
      *
      * @throws IllegalArgumentException if another member has its name or one of its URLs, a next hop would be this
      *     relay itself, or there are too many members
-     * @throws CannotListenException if a front cannot be bound; nothing has changed then
+     * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
      * @throws StateFileException if the change cannot be written; it then holds only until the relay ends
      */
     synchronized void put(RelayMember member) {
@@ -97,7 +97,7 @@ final class Membership {
             }
         }
         checkLeadsElsewhere(member);
-        putStandIn(member);
+        putProxy(member);
         Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
         all.put(member.id(), member);
         members = all;
@@ -105,11 +105,11 @@ final class Membership {
         file.write(changes);
     }
 
-    /** The new name holds before the stand-in changes, because certificates are checked by it. */
-    private void putStandIn(RelayMember member) {
+    /** The new name holds before the member proxy changes, because certificates are checked by it. */
+    private void putProxy(RelayMember member) {
         names.put(member.id(), member.name());
         try {
-            standIns.put(member);
+            proxies.put(member);
         } catch (Throwable e) {
             find(member.id()).ifPresent(unchanged -> names.put(unchanged.id(), unchanged.name()));
             throw e;
@@ -132,13 +132,13 @@ final class Membership {
 
     /** Refuses a next hop at which the relay itself listens, even if the URL is written differently. */
     private void checkLeadsElsewhere(RelayMember member) {
-        List<URI> fronts = topology.listens(member);
-        checkLeadsElsewhere(member, fronts);
+        List<URI> frontends = topology.listens(member);
+        checkLeadsElsewhere(member, frontends);
         checkLeadsElsewhere(member, List.of(api));
         for (RelayMember other : members.values()) {
             if (!other.id().equals(member.id())) {
                 checkLeadsElsewhere(member, topology.listens(other));
-                checkLeadsElsewhere(other, fronts);
+                checkLeadsElsewhere(other, frontends);
             }
         }
     }
@@ -163,7 +163,7 @@ final class Membership {
         Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
         all.remove(id);
         members = all;
-        standIns.remove(id);
+        proxies.remove(id);
         changes.remove(id);
         file.write(changes);
     }

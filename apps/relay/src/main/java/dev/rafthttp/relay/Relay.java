@@ -1,13 +1,10 @@
 package dev.rafthttp.relay;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultInjector;
@@ -20,12 +17,15 @@ import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.metrics.History;
 import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
-import dev.rafthttp.relay.proxy.StandIn;
-import dev.rafthttp.relay.proxy.StandIns;
-import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.MemberProxy;
+import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.safety.SafetyReport;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -34,12 +34,12 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running relay: its stand-ins, its members and its API. Started once, by one thread, which also closes it. */
+/** A running relay: its proxies, its members and its API. Started once, by one thread, which also closes it. */
 public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
     /**
-     * Enough for the selectors and acceptors of a dozen fronts, and for handling requests. No thread waits for a
+     * Enough for the selectors and acceptors of a dozen frontends, and for handling requests. No thread waits for a
      * member.
      */
     private static final int MAX_THREADS = 400;
@@ -60,7 +60,7 @@ public final class Relay implements Service {
     private final Traffic traffic;
     private final EventsApi events = new EventsApi(log);
     private final Optional<FaultInjector> faults;
-    private final StandIns standIns;
+    private final MemberProxies proxies;
     private final Membership membership;
     private final History history;
     private final ApiServer api;
@@ -85,21 +85,21 @@ public final class Relay implements Service {
         threads.setName("relay");
         threads.setDaemon(true);
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
-        standIns = new StandIns(
+        proxies = new MemberProxies(
                 options.topology(), traffic, log, threads, options.shutdownGrace(), options.limits(), faults);
         membership = read(names);
-        MetricsApi metricsApi = new MetricsApi(metrics, safety.metrics(RelayMetrics.of(membership, traffic, standIns)));
+        MetricsApi metricsApi = new MetricsApi(metrics, safety.metrics(RelayMetrics.of(membership, traffic, proxies)));
         history = metricsApi.history(SHOWN);
         RelayApi handler = new RelayApi(
                 options.topology(),
                 membership,
-                new RelayStatus(options.topology(), membership, standIns, traffic, log.run()),
+                new RelayStatus(options.topology(), membership, proxies, traffic, log.run()),
                 events,
                 traffic.tap(),
                 safety,
                 new FaultsApi(faults, membership::named),
                 metricsApi,
-                Json.version(StandIn.config(
+                Json.version(MemberProxy.config(
                         options.members().get(0), options.topology(), options.shutdownGrace(), options.limits())));
         api = new ApiServer(
                 options.listenNode(),
@@ -117,10 +117,10 @@ public final class Relay implements Service {
                     names,
                     options,
                     MemberDocument.file(folders.take(Folders.STATE_DIR, options.stateDir()), options.topology()),
-                    standIns);
+                    proxies);
         } catch (CannotRunException e) {
             folders.close();
-            standIns.close();
+            proxies.close();
             throw e;
         }
     }
@@ -161,7 +161,7 @@ public final class Relay implements Service {
      * Makes faults beside those that are there.
      *
      * @param plan as the body of {@code PUT /v1/faults}
-     * @throws IllegalArgumentException naming every mistake
+     * @throws IllegalArgumentException naming every error
      */
     public void addFaults(JsonObject plan) {
         faults.orElseThrow().add(plan, membership::named);
@@ -197,13 +197,13 @@ public final class Relay implements Service {
 
     @Override
     public void close() {
-        // Before the stand-ins, whose end would otherwise cause an event for every lane.
+        // Before the member proxies, whose end would otherwise cause an event for every lane.
         events.close();
         traffic.tap().close();
         history.close();
         api.close();
         faults.ifPresent(FaultInjector::close);
-        standIns.close();
+        proxies.close();
         try {
             threads.stop();
         } catch (Exception e) {

@@ -2,17 +2,17 @@ package dev.rafthttp.relay;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Protocol;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.MemberResource;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.metrics.MetricsApi;
-import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
 import java.util.List;
 import java.util.Optional;
 import org.eclipse.jetty.server.Handler;
@@ -41,7 +41,7 @@ final class RelayApi extends Handler.Abstract {
 
     private record Members(List<MemberDocument> members) {}
 
-    /** @param version the answer to {@code GET /version} */
+    /** @param version the response to {@code GET /version} */
     RelayApi(
             Topology topology,
             Membership membership,
@@ -79,7 +79,7 @@ final class RelayApi extends Handler.Abstract {
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case Protocol.VERSION_PATH -> Json.get(request, response, callback, version);
             case MEMBERS -> Json.get(request, response, callback, members());
-            // The API opens after all fronts, so it is always ready.
+            // The API opens after all frontends, so it is always ready.
             case "/healthz", "/readyz" -> Json.get(request, response, callback, Json.ok());
             default -> {
                 return false;
@@ -102,7 +102,7 @@ final class RelayApi extends Handler.Abstract {
 
         @Override
         protected String form(MemberId id) {
-            return "a JSON object with name, front and " + topology.nextHopName(id);
+            return "a JSON object with name, frontend and " + topology.nextHopName(id);
         }
 
         @Override

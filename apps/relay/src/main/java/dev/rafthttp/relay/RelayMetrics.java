@@ -1,10 +1,10 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.metrics.Collectors;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.StandIn;
-import dev.rafthttp.relay.proxy.StandIns;
 import dev.rafthttp.relay.traffic.Direction;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
@@ -19,8 +19,8 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * What a relay tells Prometheus of the traffic between its members, and of connections to its fronts. It is read from
- * what the relay counts anyway. Traffic of removed members is left out. All traffic of strangers is one direction.
+ * What a relay tells Prometheus of the traffic between its members, and of connections to its frontends. It is read from
+ * what the relay counts anyway. Traffic of removed members is left out. All traffic of unauthenticated clients is one direction.
  */
 final class RelayMetrics {
     private static final String STRANGER = "other";
@@ -38,7 +38,7 @@ final class RelayMetrics {
         this.traffic = traffic;
     }
 
-    static List<Collector> of(Membership membership, Traffic traffic, StandIns standIns) {
+    static List<Collector> of(Membership membership, Traffic traffic, MemberProxies proxies) {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
                 metrics.types(
@@ -62,15 +62,14 @@ final class RelayMetrics {
                         "rafthttp_relay_corrupt_streams_total",
                         "Streams of the sender that were closed because their bytes were not frames",
                         DirectionCounts::corruptSum),
-                Collectors.refusedConnections(() -> sum(standIns, StandIn::refusedConnections)),
-                Collectors.refusedPeerRequests(() -> sum(standIns, StandIn::refusedRequests)),
+                Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)),
+                Collectors.refusedPeerRequests(() -> sum(proxies, MemberProxy::refusedRequests)),
                 Collectors.errors(traffic::errors));
     }
 
-    private static <K> Map<K, Long> sum(StandIns standIns, Function<StandIn, Map<K, Long>> counts) {
+    private static <K> Map<K, Long> sum(MemberProxies proxies, Function<MemberProxy, Map<K, Long>> counts) {
         Map<K, Long> sums = new HashMap<>();
-        standIns.all()
-                .forEach(standIn -> counts.apply(standIn).forEach((key, count) -> sums.merge(key, count, Long::sum)));
+        proxies.all().forEach(proxy -> counts.apply(proxy).forEach((key, count) -> sums.merge(key, count, Long::sum)));
         return sums;
     }
 

@@ -1,13 +1,13 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.Removal;
-import dev.rafthttp.relay.proxy.StandIn;
-import dev.rafthttp.relay.proxy.StandIns;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.Direction;
 import dev.rafthttp.relay.traffic.DirectionCounts;
@@ -21,16 +21,16 @@ import java.util.function.ToLongFunction;
 final class RelayStatus {
     private final Topology topology;
     private final Membership membership;
-    private final StandIns standIns;
+    private final MemberProxies proxies;
     private final Traffic traffic;
     private final String run;
 
     /**
-     * The answer.
+     * The response.
      *
      * @param form {@code alone} or {@code uplink}
      * @param decodeErrors the sum of all directions; the same holds for {@code corrupt}
-     * @param refused the number of refused requests to the API, by the status of the answer
+     * @param refused the number of refused requests to the API, by the status of the response
      * @param errors how many requests and streams an error of the JVM has ended
      * @param others the messages whose sender or receiver is not a member
      */
@@ -47,7 +47,7 @@ final class RelayStatus {
             long errors,
             List<Counts> directions,
             Counts others,
-            List<OneStandIn> standIns) {}
+            List<OneProxy> proxies) {}
 
     /** The counts of one direction. */
     private record Counts(
@@ -68,31 +68,31 @@ final class RelayStatus {
         }
     }
 
-    private record OneStandIn(
+    private record OneProxy(
             MemberId member,
             String name,
             Optional<String> version,
             Map<String, Long> refusedConnections,
             Map<Integer, Long> refusedPeerRequests,
             List<PeerDocument> peers) {
-        static OneStandIn of(StandIn standIn) {
-            return new OneStandIn(
-                    standIn.member().id(),
-                    standIn.member().name(),
-                    standIn.version().map(ServerVersion::toString),
-                    standIn.refusedConnections(),
-                    standIn.refusedRequests(),
-                    standIn.status().peers().stream()
+        static OneProxy of(MemberProxy proxy) {
+            return new OneProxy(
+                    proxy.member().id(),
+                    proxy.member().name(),
+                    proxy.version().map(ServerVersion::toString),
+                    proxy.refusedConnections(),
+                    proxy.refusedRequests(),
+                    proxy.status().peers().stream()
                             .map(peer -> PeerDocument.of(peer, Optional.empty()))
                             .toList());
         }
     }
 
     /** @param run the ID of this run, which its events also have */
-    RelayStatus(Topology topology, Membership membership, StandIns standIns, Traffic traffic, String run) {
+    RelayStatus(Topology topology, Membership membership, MemberProxies proxies, Traffic traffic, String run) {
         this.topology = topology;
         this.membership = membership;
-        this.standIns = standIns;
+        this.proxies = proxies;
         this.traffic = traffic;
         this.run = run;
     }
@@ -100,7 +100,7 @@ final class RelayStatus {
     /**
      * The present status, as an object to be written in JSON.
      *
-     * @param refused the number of refused requests to the API, by the status of the answer
+     * @param refused the number of refused requests to the API, by the status of the response
      */
     Object whole(Map<Integer, Long> refused) {
         List<Counts> directions = traffic.directions().entrySet().stream()
@@ -115,14 +115,14 @@ final class RelayStatus {
                 membership.all().stream()
                         .map(member -> MemberDocument.of(member, topology))
                         .toList(),
-                standIns.removed(),
+                proxies.removed(),
                 sum(directions, others, Counts::decodeErrors),
                 sum(directions, others, Counts::corrupt),
                 refused,
                 traffic.errors(),
                 directions,
                 others,
-                standIns.all().stream().map(OneStandIn::of).toList());
+                proxies.all().stream().map(OneProxy::of).toList());
     }
 
     private static long sum(List<Counts> directions, Counts others, ToLongFunction<Counts> count) {

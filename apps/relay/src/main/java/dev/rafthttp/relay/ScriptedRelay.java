@@ -1,9 +1,9 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.admin.faults.ScriptRun;
+import dev.rafthttp.safety.SafetyReport;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,19 +1,19 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
@@ -45,9 +45,9 @@ class ForwardedMessagesTest {
             Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl());
 
     /** Where a and c look for the members. */
-    private Map<MemberId, URI> frontsOfA = Map.of();
+    private Map<MemberId, URI> frontendsOfA = Map.of();
 
-    private Map<MemberId, URI> frontsOfC = Map.of();
+    private Map<MemberId, URI> frontendsOfC = Map.of();
 
     private final RecordingCallback inboxOfA = new RecordingCallback();
 
@@ -75,13 +75,13 @@ class ForwardedMessagesTest {
     }
 
     @Test
-    void shouldLeaveByTheSendersStandInWhenTheRelayIsAlone() {
-        Map<MemberId, URI> fronts = fronts();
+    void shouldLeaveByTheSendersProxyWhenTheRelayIsAlone() {
+        Map<MemberId, URI> frontends = frontends();
         Relay alone = start(new Relay(
                 new LogNames(),
                 new RelayOptions(
                         Relays.alone(),
-                        members(fronts, targets),
+                        members(frontends, targets),
                         Relays.freeUrl(),
                         Optional.empty(),
                         Optional.empty(),
@@ -90,28 +90,28 @@ class ForwardedMessagesTest {
                         Limits.OF_JVM,
                         Experiment.NONE,
                         Optional.empty())));
-        frontsOfA = fronts;
-        frontsOfC = fronts;
+        frontendsOfA = frontends;
+        frontendsOfC = frontends;
 
         forwardFromC();
 
         assertForwarded(alone);
     }
 
-    private static Map<MemberId, URI> fronts() {
+    private static Map<MemberId, URI> frontends() {
         return Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl());
     }
 
     private Relay beside(MemberId local, Map<MemberId, URI> uplinks) {
-        Map<MemberId, URI> fronts = fronts();
+        Map<MemberId, URI> frontends = frontends();
         if (local.equals(Relays.A)) {
-            frontsOfA = fronts;
+            frontendsOfA = frontends;
         } else {
-            frontsOfC = fronts;
+            frontendsOfC = frontends;
         }
         List<RelayMember> members = new ArrayList<>();
-        fronts.forEach((id, front) ->
-                members.add(Relays.member(id, front, id.equals(local) ? targets.get(id) : uplinks.get(id))));
+        frontends.forEach((id, frontend) ->
+                members.add(Relays.member(id, frontend, id.equals(local) ? targets.get(id) : uplinks.get(id))));
         return start(new Relay(
                 new LogNames(),
                 new RelayOptions(
@@ -128,9 +128,9 @@ class ForwardedMessagesTest {
                         Optional.empty())));
     }
 
-    private static List<RelayMember> members(Map<MemberId, URI> fronts, Map<MemberId, URI> nextHops) {
+    private static List<RelayMember> members(Map<MemberId, URI> frontends, Map<MemberId, URI> nextHops) {
         List<RelayMember> members = new ArrayList<>();
-        fronts.forEach((id, front) -> members.add(Relays.member(id, front, nextHops.get(id))));
+        frontends.forEach((id, frontend) -> members.add(Relays.member(id, frontend, nextHops.get(id))));
         return members;
     }
 
@@ -141,20 +141,20 @@ class ForwardedMessagesTest {
     }
 
     /** An etcd member, as far as its transport goes. */
-    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> fronts, RecordingCallback inbox) {
+    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
         URI target = targets.get(id);
         JettyRaftTransport transport = JettyRaftTransport.builder(
                         TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(fronts.get(id)))
+                                .peerUrls(List.of(frontends.get(id)))
                                 .peerDialect(Dialect.ETCD)
                                 .build(),
                         inbox)
                 .listen(target.getHost(), target.getPort())
                 .build();
         running.add(0, transport);
-        fronts.forEach((peer, front) -> {
+        frontends.forEach((peer, frontend) -> {
             if (!peer.equals(id)) {
-                transport.addPeer(peer, List.of(front));
+                transport.addPeer(peer, List.of(frontend));
             }
         });
         transport.start();
@@ -162,8 +162,8 @@ class ForwardedMessagesTest {
     }
 
     private void forwardFromC() {
-        JettyRaftTransport a = member(Relays.A, frontsOfA, inboxOfA);
-        JettyRaftTransport c = member(Relays.C, frontsOfC, new RecordingCallback());
+        JettyRaftTransport a = member(Relays.A, frontendsOfA, inboxOfA);
+        JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
         // By the stream, not by a post.
         await().atMost(LIMIT).until(() -> isAttached(c) && isAttached(a));
         // On a busy machine a first stream may be given up, with what is on it.

@@ -1,13 +1,13 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.ScriptedOrigin;
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.forwarding.Forwarder;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Test;
 /** The paths that are not the transport's, over sockets: what one side writes, the other reads. */
 class ForwarderTest {
     private final ScriptedOrigin origin = new ScriptedOrigin();
-    private final URI front = Relays.freeUrl();
-    private final Relay relay = new Relay(new LogNames(), Relays.options(Relays.member(Relays.A, front, origin.url())));
+    private final URI frontend = Relays.freeUrl();
+    private final Relay relay =
+            new Relay(new LogNames(), Relays.options(Relays.member(Relays.A, frontend, origin.url())));
 
     @BeforeEach
     void start() {
@@ -42,7 +43,7 @@ class ForwarderTest {
 
     @Test
     void shouldPassTheHeadOnUnchangedWhenAMemberAsks() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(
                     "GET /members?x=%2Fy&z HTTP/1.1\nHost: somewhere\nX-Etcd-Cluster-ID: cafe\nX-Twice: 1\nX-Twice: 2\n\n");
             try (RawConnection next = origin.accept()) {
@@ -54,9 +55,9 @@ class ForwarderTest {
                                 "host: somewhere", "x-etcd-cluster-id: cafe", "x-twice: 1", "x-twice: 2", "");
                 next.send("HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nDate: then\nContent-Length: 2\n\n[]");
             }
-            String answer = client.head();
-            assertThat(answer).startsWith("HTTP/1.1 200 OK\n");
-            assertThat(lower(answer).lines().skip(1))
+            String response = client.head();
+            assertThat(response).startsWith("HTTP/1.1 200 OK\n");
+            assertThat(lower(response).lines().skip(1))
                     .containsExactlyInAnyOrder("x-etcd-cluster-id: cafe", "date: then", "content-length: 2", "");
             assertThat(client.text(2)).isEqualTo("[]");
         }
@@ -64,7 +65,7 @@ class ForwarderTest {
 
     @Test
     void shouldKeepBothConnectionsWhenOneRequestFollowsAnother() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 for (int i = 0; i < 3; i++) {
@@ -80,7 +81,7 @@ class ForwarderTest {
 
     @Test
     void shouldAnswerInOrderWhenRequestsArePipelined() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /one HTTP/1.1\nHost: a\n\nGET /two HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(next.head()).startsWith("GET /one ");
@@ -98,8 +99,8 @@ class ForwarderTest {
     /** A member that ends closes the connections to it, and one that goes on closes those that nobody uses. */
     @Test
     void shouldCloseTheUnusedConnectionButNotTheOneThatWaitsWhenBothAreSilent() {
-        try (RawConnection waiting = RawConnection.to(front);
-                RawConnection unused = RawConnection.to(front)) {
+        try (RawConnection waiting = RawConnection.to(frontend);
+                RawConnection unused = RawConnection.to(frontend)) {
             waiting.send("GET /slow HTTP/1.1\nHost: a\n\n");
             try (RawConnection slow = origin.accept()) {
                 assertThat(slow.head()).startsWith("GET /slow ");
@@ -120,7 +121,7 @@ class ForwarderTest {
 
     @Test
     void shouldDropWhatIsForOneHopOnlyWhenItPassesHeads() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /leases HTTP/1.1\nHost: a\nConnection: keep-alive, X-Mine\nX-Mine: 1\nTE: trailers\n\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(lower(next.head()))
@@ -136,7 +137,7 @@ class ForwarderTest {
 
     @Test
     void shouldPassEachPieceOnAtOnceWhenBothBodiesAreChunkedAndSlow() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n3\nabc\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(lower(next.head()))
@@ -157,7 +158,7 @@ class ForwarderTest {
 
     @Test
     void shouldAnswerWithoutABodyWhenItIsAHeadRequest() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("HEAD /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(next.head()).startsWith("HEAD /version ");
@@ -175,7 +176,7 @@ class ForwarderTest {
         for (int i = 0; i < body.length; i++) {
             body[i] = (byte) (i * 31 >>> 3);
         }
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /leases HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -191,7 +192,7 @@ class ForwarderTest {
     @Test
     void shouldHangUpWhenTheNextHopRefusesConnections() {
         origin.close();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/probing HTTP/1.1\nHost: a\n\n");
             assertThat(client.isHungUpOn()).isTrue();
         }
@@ -203,7 +204,7 @@ class ForwarderTest {
         origin.fillBacklog();
         long began = System.nanoTime();
 
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\n\n");
 
             assertThat(client.isHungUpOn()).isTrue();
@@ -212,8 +213,8 @@ class ForwarderTest {
     }
 
     @Test
-    void shouldHangUpWhenTheNextHopClosesWithoutAnAnswer() {
-        try (RawConnection client = RawConnection.to(front)) {
+    void shouldHangUpWhenTheNextHopClosesWithoutAResponse() {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -223,8 +224,8 @@ class ForwarderTest {
     }
 
     @Test
-    void shouldCutTheAnswerWhenTheNextHopBreaksWithinIt() {
-        try (RawConnection client = RawConnection.to(front)) {
+    void shouldCutTheResponseWhenTheNextHopBreaksWithinIt() {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /leases HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -238,7 +239,7 @@ class ForwarderTest {
 
     @Test
     void shouldCloseTheNextHopsConnectionWhenTheSenderBreaksWithinItsBody() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc");
             try (RawConnection next = origin.accept()) {
                 assertThat(lower(next.head())).contains("content-length: 10");
@@ -255,7 +256,7 @@ class ForwarderTest {
         try (LogLines log = LogLines.of(Forwarder.class);
                 LogLines jetty = LogLines.of(Response.class)) {
             for (int i = 0; i < 20; i++) {
-                try (RawConnection client = RawConnection.to(front)) {
+                try (RawConnection client = RawConnection.to(frontend)) {
                     client.send("GET /version HTTP/1.1\nHost: a\n\n");
                     assertThat(client.rest()).isEmpty();
                 }
@@ -264,7 +265,8 @@ class ForwarderTest {
             assertThat(log.warnings())
                     .hasSizeBetween(1, 5)
                     .first(InstanceOfAssertFactories.STRING)
-                    .startsWith("no answer to GET " + origin.url() + "/version, whose sender's connection is closed: ")
+                    .startsWith(
+                            "no response to GET " + origin.url() + "/version, whose sender's connection is closed: ")
                     .contains("Connection refused");
             assertThat(jetty.all()).isEmpty();
         }
@@ -274,8 +276,8 @@ class ForwarderTest {
     void shouldReachTheNewNextHopWhenTheMemberHasMoved() {
         origin.close();
         try (ScriptedOrigin moved = new ScriptedOrigin();
-                RawConnection client = RawConnection.to(front)) {
-            relay.membership().put(Relays.member(Relays.A, front, moved.url()));
+                RawConnection client = RawConnection.to(frontend)) {
+            relay.membership().put(Relays.member(Relays.A, frontend, moved.url()));
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = moved.accept()) {
                 assertThat(next.head()).startsWith("GET /version ");

@@ -1,21 +1,21 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.ScriptedOrigin;
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.inbound.MessageRules;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -38,13 +38,14 @@ class GoldenRelayTest {
     static final List<String> FOLDERS = GoldenStream.FOLDERS;
 
     private final ScriptedOrigin writer = new ScriptedOrigin();
-    private final URI frontOfWriter = Relays.freeUrl();
-    private final URI frontOfReader = Relays.freeUrl();
+    private final URI frontendOfWriter = Relays.freeUrl();
+    private final URI frontendOfReader = Relays.freeUrl();
     private final URI reader = Relays.freeUrl();
     private final Relay relay = new Relay(
             new LogNames(),
             Relays.options(
-                    Relays.member(WRITER, frontOfWriter, writer.url()), Relays.member(READER, frontOfReader, reader)));
+                    Relays.member(WRITER, frontendOfWriter, writer.url()),
+                    Relays.member(READER, frontendOfReader, reader)));
 
     /** The one that the writer has written; it stays open until the end of the test. */
     private volatile @Nullable RawConnection stream;
@@ -106,7 +107,7 @@ class GoldenRelayTest {
         Thread writing = new Thread(() -> write(golden, raft), "writer");
         writing.start();
         TransportConfig config = TransportConfig.builder(READER, Relays.CLUSTER)
-                .peerUrls(List.of(frontOfReader))
+                .peerUrls(List.of(frontendOfReader))
                 .peerDialect(Dialect.ETCD)
                 // Only the first stream brings the capture, so no dial may be given up.
                 .dialTimeout(Duration.ofSeconds(20))
@@ -114,7 +115,7 @@ class GoldenRelayTest {
         try (JettyRaftTransport member = JettyRaftTransport.builder(config, raft)
                 .listen(reader.getHost(), reader.getPort())
                 .build()) {
-            member.addPeer(WRITER, List.of(frontOfWriter));
+            member.addPeer(WRITER, List.of(frontendOfWriter));
             member.start();
 
             // A capture also has what no Raft sends to another member.
@@ -143,8 +144,8 @@ class GoldenRelayTest {
     /** The writer posts to the reader, whom the scripted member plays here. */
     private void passes(String path, byte[] body) {
         try (ScriptedOrigin target = new ScriptedOrigin();
-                RawConnection client = RawConnection.to(frontOfReader)) {
-            relay.membership().put(Relays.member(READER, frontOfReader, target.url()));
+                RawConnection client = RawConnection.to(frontendOfReader)) {
+            relay.membership().put(Relays.member(READER, frontendOfReader, target.url()));
             client.send("POST " + path + " HTTP/1.1\nHost: any\nX-Server-From: " + WRITER
                     + "\nX-Etcd-Cluster-ID: cafe\nContent-Type: application/octet-stream\nContent-Length: "
                     + body.length

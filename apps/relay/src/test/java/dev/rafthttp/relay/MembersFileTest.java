@@ -1,14 +1,14 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,8 +7,9 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.StandIns;
 import dev.rafthttp.relay.traffic.Traffic;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -29,7 +29,7 @@ class MembershipTest {
             Relays.member(Relays.A, URI.create("http://127.0.0.1:11380"), URI.create("http://127.0.0.1:21380"));
 
     private final RelayOptions options = Relays.options(MEMBER);
-    private final StandIns standIns = new StandIns(
+    private final MemberProxies proxies = new MemberProxies(
             options.topology(),
             new Traffic(),
             new EventLog(),
@@ -40,11 +40,11 @@ class MembershipTest {
 
     private final LogNames names = new LogNames();
     private final Membership membership =
-            new Membership(names, options, MemberDocument.file(options.stateDir(), options.topology()), standIns);
+            new Membership(names, options, MemberDocument.file(options.stateDir(), options.topology()), proxies);
 
     @AfterEach
     void close() {
-        standIns.close();
+        proxies.close();
     }
 
     /** A change holds the lock while names are looked up, which takes seconds when the name server is silent. */
@@ -73,10 +73,10 @@ class MembershipTest {
 
     /** The name decides which certificate the member may have. */
     @Test
-    void shouldKeepTheNameOfAMemberWhenItsNewFrontCannotBeBound() throws Exception {
+    void shouldKeepTheNameOfAMemberWhenItsNewFrontendCannotBeBound() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            URI front = URI.create("http://127.0.0.1:" + taken.getLocalPort());
-            RelayMember moved = new RelayMember(Relays.A, "other", List.of(front), MEMBER.nextHop());
+            URI frontend = URI.create("http://127.0.0.1:" + taken.getLocalPort());
+            RelayMember moved = new RelayMember(Relays.A, "other", List.of(frontend), MEMBER.nextHop());
 
             assertThatThrownBy(() -> membership.put(moved)).isInstanceOf(CannotListenException.class);
         }

@@ -1,19 +1,19 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.forwarding.PostInspector;
 import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -54,7 +54,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldPassTheSameBytesAndAnswerOnWhenTheMemberTakesThem() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
                 assertThat(next.head()
@@ -79,8 +79,8 @@ class PostTest extends RelayFixture {
     @Test
     void shouldShowTheMessageToWhoTaps() {
         try (RawConnection tap = RawConnection.to(options.listenNode());
-                RawConnection client = RawConnection.to(front)) {
-            // HTTP/1.0, so that the answer is the lines alone.
+                RawConnection client = RawConnection.to(frontend)) {
+            // HTTP/1.0, so that the response is the lines alone.
             tap.send("GET /v1/tap?type=MsgApp HTTP/1.0\n\n");
             assertThat(tap.head()).startsWith("HTTP/1.1 200 ");
 
@@ -93,7 +93,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldPassTheMessageOnWholeWhenItComesInChunksAfterAnExpectation() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Transfer-Encoding: chunked\nExpect: 100-continue"));
             assertThat(client.head()).startsWith("HTTP/1.1 100 ");
             client.send("1\n").send(new byte[] {MESSAGE[0]}).send("\n");
@@ -115,7 +115,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldPassTheRefusalOnWhenTheMemberRefuses() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -129,8 +129,8 @@ class PostTest extends RelayFixture {
         awaitCounts(1, 0, Map.of("refused", 1L));
     }
 
-    private String answerTo403(String body) {
-        try (RawConnection client = RawConnection.to(front)) {
+    private String responseTo403(String body) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -147,7 +147,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldPassTheRemovalOnWhenTheMemberSaysItsWords() {
-        assertThat(answerTo403("cannot process message from removed member\n"))
+        assertThat(responseTo403("cannot process message from removed member\n"))
                 .startsWith("HTTP/1.1 403 ")
                 .contains("X-Etcd-Cluster-ID: beef\n")
                 .endsWith("\n\ncannot process message from removed member\n");
@@ -158,7 +158,7 @@ class PostTest extends RelayFixture {
     @ParameterizedTest
     @ValueSource(strings = {"RBAC: access denied", "", "cannot process message to mismatch member\n"})
     void shouldAnswer502WithItsWordsWhenAProxyForbids(String words) {
-        assertThat(answerTo403(words))
+        assertThat(responseTo403(words))
                 .startsWith("HTTP/1.1 502 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
                 .endsWith("\n\nthe next hop answered 403 \"" + words.strip() + "\"\n");
@@ -167,7 +167,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldAnswer400AsEtcdWhenTheBodyIsNoMessage() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
             assertThat(client.head())
                     .startsWith("HTTP/1.1 400 ")
@@ -181,7 +181,7 @@ class PostTest extends RelayFixture {
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
     void shouldAnswer415WhenTheBodyIsEncoded(String path) {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             String encoded = withLength().replace("/raft", path).replace("\n\n", "\nContent-Encoding: gzip\n\n");
             client.send(encoded).send(MESSAGE);
             assertThat(client.head()).startsWith("HTTP/1.1 415 ").contains("X-Etcd-Cluster-ID: cafe\n");
@@ -193,7 +193,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldPassTheMessageOnWhenItsEncodingIsIdentity() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength().replace("\n\n", "\nContent-Encoding: identity\n\n"))
                     .send(MESSAGE);
             try (RawConnection next = origin.accept()) {
@@ -209,7 +209,7 @@ class PostTest extends RelayFixture {
     void shouldAnswerAndNotHandOnWhatIsForOrFromAnotherMember() {
         byte[] forC = message().setTo(Relays.C.value()).build().toByteArray();
         byte[] fromC = message().setFrom(Relays.C.value()).build().toByteArray();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: " + forC.length)).send(forC);
             assertThat(client.head()).startsWith("HTTP/1.1 412 ").contains("X-Etcd-Cluster-ID: cafe\n");
             assertThat(client.text(18)).isEqualTo("to field mismatch\n");
@@ -238,7 +238,7 @@ class PostTest extends RelayFixture {
                 .setFrom(Relays.C.value())
                 .build()
                 .toByteArray();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: " + proposal.length)).send(proposal);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -251,7 +251,7 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldAnswer413BeforeTheBodyWhenItIsAnnouncedAboveTheLimit() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: " + (HeapLimits.OF_JVM.postBytes() + 1)));
             assertThat(client.head()).startsWith("HTTP/1.1 413 ");
         }
@@ -288,14 +288,14 @@ class PostTest extends RelayFixture {
     void shouldBeHeardToAnswer413WhenTheWholeBodyIsWrittenFirst() {
         byte[] piece = new byte[1 << 20];
         int pieces = (HeapLimits.OF_JVM.postBytes() >> 20) + 8;
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: " + (long) pieces * piece.length));
             for (int i = 0; i < pieces; i++) {
                 client.send(piece);
             }
             assertThat(client.head()).startsWith("HTTP/1.1 413 ").contains("Connection: close\n");
         }
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Transfer-Encoding: chunked"));
             for (int i = 0; i < pieces; i++) {
                 client.send(Integer.toHexString(piece.length) + "\n")
@@ -312,7 +312,7 @@ class PostTest extends RelayFixture {
         int posts = 10;
         try (LogLines log = LogLines.of(PostInspector.class)) {
             for (int i = 0; i < posts; i++) {
-                try (RawConnection client = RawConnection.to(front)) {
+                try (RawConnection client = RawConnection.to(frontend)) {
                     client.send(head("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
                     assertThat(client.head()).startsWith("HTTP/1.1 400 ");
                 }
@@ -328,7 +328,7 @@ class PostTest extends RelayFixture {
     @Test
     void shouldHangUpWhenTheMemberIsGone() {
         origin.close();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             assertThat(client.isHungUpOn()).isTrue();
         }
@@ -336,8 +336,8 @@ class PostTest extends RelayFixture {
     }
 
     @Test
-    void shouldCountTheMessageAsInDoubtWhenTheMemberBreaksBeforeItsAnswer() {
-        try (RawConnection client = RawConnection.to(front)) {
+    void shouldCountTheMessageAsInDoubtWhenTheMemberBreaksBeforeItsResponse() {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -350,11 +350,11 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldNotReachTheMemberWhenTheSenderBreaksWithinItsMessage() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(new byte[] {MESSAGE[0]});
             client.reset();
         }
-        try (RawConnection another = RawConnection.to(front)) {
+        try (RawConnection another = RawConnection.to(frontend)) {
             another.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(next.head()).startsWith("GET /version ");
@@ -371,7 +371,7 @@ class PostTest extends RelayFixture {
                 .setTo(Relays.A.value())
                 .build()
                 .toByteArray();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: " + stranger.length).replace("X-Server-From: b", "X-Server-From: 99"))
                     .send(stranger);
             assertThat(client.head()).startsWith("HTTP/1.1 404 ");
@@ -380,7 +380,7 @@ class PostTest extends RelayFixture {
         assertThat(relay.traffic().others().types()).containsOnlyKeys(MessageType.MsgHeartbeat);
     }
 
-    /** The member does not answer in this test. So an answer is the relay's own. */
+    /** The member does not answer in this test. So a response is the relay's own. */
     @ParameterizedTest
     @CsvSource({
         "post /raft, X-Server-From: b, 405",
@@ -395,7 +395,7 @@ class PostTest extends RelayFixture {
         "POST /raft/snapshot, X-Server-From: a, 404",
     })
     void shouldRefuseARequestThatWouldReachTheMemberUnchecked(String line, String header, int status) {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(line + " HTTP/1.1\nHost: a\n" + header + "\nContent-Length: " + MESSAGE.length + "\n\n")
                     .send(MESSAGE);
 
@@ -410,7 +410,7 @@ class PostTest extends RelayFixture {
         "POST /leases%2finternal, Content-Length: 65537",
     })
     void shouldRefuseALongBodyWhenTheMemberWouldKeepAllOfIt(String line, String length) {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             assertThat(client.send(line + " HTTP/1.1\nHost: a\n" + length + "\n\n")
                             .head())
                     .startsWith("HTTP/1.1 413 ");

@@ -1,8 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.ScriptedOrigin;
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,11 +7,14 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.runtime.TokenFile;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.runtime.TokenFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -38,15 +38,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The relay's API, over HTTP; what it changes is looked for at the fronts. */
+/** The relay's API, over HTTP; what it changes is looked for at the frontends. */
 class RelayApiTest {
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(10))
             .build();
     private final ScriptedOrigin target = new ScriptedOrigin();
-    private final URI front = Relays.freeUrl();
-    private final RelayMember a = Relays.member(Relays.A, front, target.url());
+    private final URI frontend = Relays.freeUrl();
+    private final RelayMember a = Relays.member(Relays.A, frontend, target.url());
     private RelayOptions options;
     private Relay relay;
 
@@ -93,8 +93,8 @@ class RelayApiTest {
         return json(response).get("error").getAsString();
     }
 
-    private static String member(String name, URI front, URI target) {
-        return "{\"name\":\"" + name + "\",\"front\":\"" + front + "\",\"target\":\"" + target + "\"}";
+    private static String member(String name, URI frontend, URI target) {
+        return "{\"name\":\"" + name + "\",\"frontend\":\"" + frontend + "\",\"target\":\"" + target + "\"}";
     }
 
     private static List<String> ids(JsonArray members) {
@@ -108,12 +108,12 @@ class RelayApiTest {
                 .toList();
     }
 
-    /** Through a front: what the member behind it answers. */
-    private static boolean passes(URI front, ScriptedOrigin member) {
-        try (RawConnection client = RawConnection.to(front)) {
+    /** Through a frontend: what the member behind it answers. */
+    private static boolean passes(URI frontend, ScriptedOrigin member) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /probe HTTP/1.1\nHost: a\n\n");
             while (true) {
-                // Other members' stand-ins dial streams here too.
+                // Other members' member proxies dial streams here too.
                 try (RawConnection next = member.accept()) {
                     boolean probe = next.head().startsWith("GET /probe ");
                     next.send("HTTP/1.1 404 Not Found\nContent-Length: 0\n\n");
@@ -125,9 +125,9 @@ class RelayApiTest {
         }
     }
 
-    private static boolean isBound(URI front) {
+    private static boolean isBound(URI frontend) {
         try {
-            RawConnection.to(front).close();
+            RawConnection.to(frontend).close();
             return true;
         } catch (UncheckedIOException e) {
             assertThat(e).hasCauseInstanceOf(ConnectException.class);
@@ -184,8 +184,8 @@ class RelayApiTest {
         assertThat(status.get("corrupt").getAsLong()).isZero();
         assertThat(status.getAsJsonArray("directions")).isEmpty();
         assertThat(json(ask("GET", "/v1/members", "")))
-                .isEqualTo(JsonParser.parseString("{\"members\":[{\"id\":\"a\",\"name\":\"member-a\",\"front\":[\""
-                        + front + "\"],\"target\":\"" + target.url() + "\"}]}"));
+                .isEqualTo(JsonParser.parseString("{\"members\":[{\"id\":\"a\",\"name\":\"member-a\",\"frontend\":[\""
+                        + frontend + "\"],\"target\":\"" + target.url() + "\"}]}"));
         JsonObject version = json(ask("GET", "/version", ""));
         assertThat(version.keySet()).containsExactly("etcdserver", "etcdcluster", "rafthttp");
         assertThat(version.get("etcdserver").getAsString()).isEqualTo("3.6.0");
@@ -194,35 +194,35 @@ class RelayApiTest {
     }
 
     @Test
-    void shouldStandInForAMemberWhenItIsAddedAtRunTime() throws Exception {
-        URI frontOfB = Relays.freeUrl();
+    void shouldProxyForAMemberWhenItIsAddedAtRunTime() throws Exception {
+        URI frontendOfB = Relays.freeUrl();
         try (ScriptedOrigin targetOfB = new ScriptedOrigin()) {
-            assertThat(ask("PUT", "/v1/members/b", member("b", frontOfB, targetOfB.url()))
+            assertThat(ask("PUT", "/v1/members/b", member("b", frontendOfB, targetOfB.url()))
                             .statusCode())
                     .isEqualTo(200);
 
-            assertThat(passes(frontOfB, targetOfB)).isTrue();
+            assertThat(passes(frontendOfB, targetOfB)).isTrue();
             assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
                     .containsExactly("a", "b");
-            JsonObject standIn = json(ask("GET", "/v1/status", ""))
+            JsonObject proxy = json(ask("GET", "/v1/status", ""))
                     .getAsJsonArray("standIns")
                     .get(1)
                     .getAsJsonObject();
-            assertThat(standIn.get("member").getAsString()).isEqualTo("b");
-            assertThat(ids(standIn.getAsJsonArray("peers"))).containsExactly("a");
+            assertThat(proxy.get("member").getAsString()).isEqualTo("b");
+            assertThat(ids(proxy.getAsJsonArray("peers"))).containsExactly("a");
         }
     }
 
     @Test
-    void shouldListenAtTheNewFrontOnlyAndKeepConnectionsToOthersWhenAMemberMoves() throws Exception {
+    void shouldListenAtTheNewFrontendOnlyAndKeepConnectionsToOthersWhenAMemberMoves() throws Exception {
         URI other = Relays.freeUrl();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /one HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = target.accept()) {
                 next.head();
                 next.send("HTTP/1.1 200 OK\nContent-Length: 0\n\n");
                 client.head();
-                String both = "{\"name\":\"a\",\"front\":[\"" + front + "\",\"" + other + "\"],\"target\":\""
+                String both = "{\"name\":\"a\",\"frontend\":[\"" + frontend + "\",\"" + other + "\"],\"target\":\""
                         + target.url() + "\"}";
 
                 assertThat(ask("PUT", "/v1/members/a", both).statusCode()).isEqualTo(200);
@@ -236,22 +236,22 @@ class RelayApiTest {
                                 .statusCode())
                         .isEqualTo(200);
                 assertThat(client.rest()).isEmpty();
-                assertThat(isBound(front)).isFalse();
+                assertThat(isBound(frontend)).isFalse();
                 assertThat(isBound(other)).isTrue();
             }
         }
     }
 
     @Test
-    void shouldChangeNothingWhenAFrontIsTaken() throws Exception {
+    void shouldChangeNothingWhenAFrontendIsTaken() throws Exception {
         try (ScriptedOrigin squatter = new ScriptedOrigin()) {
-            HttpResponse<String> answer = ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
-            assertThat(answer.statusCode()).isEqualTo(409);
-            assertThat(error(answer)).isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
+            HttpResponse<String> reply = ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
+            assertThat(reply.statusCode()).isEqualTo(409);
+            assertThat(error(reply)).isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
 
-            answer = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
-            assertThat(answer.statusCode()).isEqualTo(409);
-            assertThat(passes(front, target)).isTrue();
+            reply = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
+            assertThat(reply.statusCode()).isEqualTo(409);
+            assertThat(passes(frontend, target)).isTrue();
             assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
                     .containsExactly("a");
         }
@@ -261,7 +261,7 @@ class RelayApiTest {
     void shouldRefuseAMemberThatWasRemovedBeforeItWasKnown() throws Exception {
         assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
 
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(client.head()).startsWith("HTTP/1.1 410 ");
@@ -272,14 +272,14 @@ class RelayApiTest {
     }
 
     @Test
-    void shouldStandInNoMoreWhenAMemberIsRemoved() throws Exception {
-        URI frontOfB = Relays.freeUrl();
-        ask("PUT", "/v1/members/b", member("b", frontOfB, Relays.freeUrl()));
+    void shouldProxyNoMoreWhenAMemberIsRemoved() throws Exception {
+        URI frontendOfB = Relays.freeUrl();
+        ask("PUT", "/v1/members/b", member("b", frontendOfB, Relays.freeUrl()));
 
         assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
 
-        assertThat(isBound(frontOfB)).isFalse();
-        try (RawConnection client = RawConnection.to(front)) {
+        assertThat(isBound(frontendOfB)).isFalse();
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(client.head()).startsWith("HTTP/1.1 410 ");
@@ -287,14 +287,14 @@ class RelayApiTest {
         assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
     }
 
-    /** What the member behind {@link #front} is answered when it asks another member's stand-in for a stream. */
-    private static int streamStatusOfA(URI frontOfB, ScriptedOrigin b, String answer) {
-        try (RawConnection client = RawConnection.to(frontOfB)) {
+    /** What the member behind {@link #frontend} is answered when it asks another member's proxy for a stream. */
+    private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String reply) {
+        try (RawConnection client = RawConnection.to(frontendOfB)) {
             client.send("GET /raft/stream/msgapp/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             try (RawConnection next = b.accept()) {
                 next.head();
-                next.send(answer);
+                next.send(reply);
             }
             return Integer.parseInt(client.head().substring("HTTP/1.1 ".length(), "HTTP/1.1 200".length()));
         }
@@ -302,12 +302,12 @@ class RelayApiTest {
 
     @Test
     void shouldNotTakeAMemberForRemovedWhenAProxyForbidsItsStream() throws Exception {
-        URI frontOfB = Relays.freeUrl();
+        URI frontendOfB = Relays.freeUrl();
         try (ScriptedOrigin b = new ScriptedOrigin()) {
-            ask("PUT", "/v1/members/b", member("b", frontOfB, b.url()));
+            ask("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
 
             assertThat(streamStatusOfA(
-                            frontOfB, b, "HTTP/1.1 403 Forbidden\nContent-Length: 19\n\nRBAC: access denied"))
+                            frontendOfB, b, "HTTP/1.1 403 Forbidden\nContent-Length: 19\n\nRBAC: access denied"))
                     .isEqualTo(403);
 
             assertThat(json(ask("GET", "/v1/status", "")).getAsJsonArray("removed"))
@@ -317,13 +317,13 @@ class RelayApiTest {
 
     @Test
     void shouldTellWhoIsHeldForRemovedSinceWhenAndWhyAndTakeItBackWhenItIsPut() throws Exception {
-        URI frontOfB = Relays.freeUrl();
+        URI frontendOfB = Relays.freeUrl();
         ask("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));
         ask("DELETE", "/v1/members/c", "");
         try (ScriptedOrigin b = new ScriptedOrigin()) {
-            ask("PUT", "/v1/members/b", member("b", frontOfB, b.url()));
+            ask("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
 
-            assertThat(streamStatusOfA(frontOfB, b, "HTTP/1.1 410 Gone\nContent-Length: 15\n\nremoved member\n"))
+            assertThat(streamStatusOfA(frontendOfB, b, "HTTP/1.1 410 Gone\nContent-Length: 15\n\nremoved member\n"))
                     .isEqualTo(410);
 
             await().untilAsserted(() -> assertThat(
@@ -336,7 +336,7 @@ class RelayApiTest {
                                     .startsWith("{\"member\":\"c\",\"since\":\"20")
                                     .contains("\"reason\":\"DELETE /v1/members/c\"")));
 
-            assertThat(ask("PUT", "/v1/members/a", member("a", front, target.url()))
+            assertThat(ask("PUT", "/v1/members/a", member("a", frontend, target.url()))
                             .statusCode())
                     .isEqualTo(200);
             assertThat(ids(json(ask("GET", "/v1/status", "")).getAsJsonArray("removed"), "member"))
@@ -346,8 +346,8 @@ class RelayApiTest {
 
     @Test
     void shouldKnowWhatWasChangedWhenItIsStartedAgain() throws Exception {
-        URI frontOfB = Relays.freeUrl();
-        ask("PUT", "/v1/members/b", member("b", frontOfB, Relays.freeUrl()));
+        URI frontendOfB = Relays.freeUrl();
+        ask("PUT", "/v1/members/b", member("b", frontendOfB, Relays.freeUrl()));
         ask("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));
         ask("DELETE", "/v1/members/c", "");
         relay.close();
@@ -355,10 +355,10 @@ class RelayApiTest {
         relay = new Relay(new LogNames(), options);
         relay.start();
 
-        assertThat(isBound(frontOfB)).isTrue();
+        assertThat(isBound(frontendOfB)).isTrue();
         assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
                 .containsExactly("a", "b");
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/c HTTP/1.1\nHost: a\nX-Server-From: c\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(client.head()).startsWith("HTTP/1.1 410 ");
@@ -368,39 +368,40 @@ class RelayApiTest {
     @Test
     void shouldNameTheValueAndWhatIsExpectedWhenTheInputIsWrong() throws Exception {
         assertBad("/v1/members/xyz", "{}", "member ID \"xyz\" is not 1 to 16 hexadecimal digits");
-        assertBad("/v1/members/b", "nonsense", "expected a JSON object with name, front and target");
-        assertBad("/v1/members/b", "[1]", "expected a JSON object with name, front and target");
+        assertBad("/v1/members/b", "nonsense", "expected a JSON object with name, frontend and target");
+        assertBad("/v1/members/b", "[1]", "expected a JSON object with name, frontend and target");
         assertBad(
                 "/v1/members/b",
                 "{\"name\":\"b\"",
-                "not JSON: there is an error at or after $.name: expected a JSON object with name, front and target");
+                "not JSON: there is an error at or after $.name: expected a JSON object with name, frontend and target");
         assertBad(
                 "/v1/members/b",
-                "{\"name\":\"\",\"front\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
-                "\"uplink\": expected only name, front and target; name \"\": expected a name without '=' and ',';"
-                        + " front \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; target"
+                "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
+                "\"uplink\": expected only name, frontend and target; name \"\": expected a name without '=' and ',';"
+                        + " frontend \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; target"
                         + " 7: expected http://HOST:PORT; its scheme is neither http nor https");
         assertBad(
                 "/v1/members/b",
                 "{\"name\":\"b\"}",
-                "front is missing: expected http://HOST:PORT; target is missing: expected http://HOST:PORT");
+                "frontend is missing: expected http://HOST:PORT; target is missing: expected http://HOST:PORT");
         assertBad("/v1/members/b", member("member-a", Relays.freeUrl(), Relays.freeUrl()), "name \"member-a\"");
-        assertBad("/v1/members/b", member("b", front, Relays.freeUrl()), "URL \"" + front + "\"");
+        assertBad("/v1/members/b", member("b", frontend, Relays.freeUrl()), "URL \"" + frontend + "\"");
         for (String host : List.of("127.0.0.1", "localhost", "0.0.0.0")) {
-            URI loop = URI.create("http://" + host + ":" + front.getPort());
+            URI loop = URI.create("http://" + host + ":" + frontend.getPort());
             assertBad(
                     "/v1/members/b",
                     member("b", Relays.freeUrl(), loop),
                     "target \"" + loop
-                            + "\" of member b: expected a URL where the relay does not listen, as it does at " + front);
+                            + "\" of member b: expected a URL where the relay does not listen, as it does at "
+                            + frontend);
         }
-        URI frontAtTarget = URI.create("http://localhost:" + target.url().getPort());
+        URI frontendAtTarget = URI.create("http://localhost:" + target.url().getPort());
         assertBad(
                 "/v1/members/b",
-                member("b", frontAtTarget, Relays.freeUrl()),
+                member("b", frontendAtTarget, Relays.freeUrl()),
                 "target \"" + target.url()
                         + "\" of member a: expected a URL where the relay does not listen, as it does at "
-                        + frontAtTarget);
+                        + frontendAtTarget);
         assertThat(ask("POST", "/v1/members/b", "").statusCode()).isEqualTo(405);
         assertThat(ask("POST", "/v1/status", "").statusCode()).isEqualTo(405);
         assertThat(ask("GET", "/v1/members/b", "").statusCode()).isEqualTo(404);
@@ -408,8 +409,8 @@ class RelayApiTest {
     }
 
     private void assertBad(String path, String body, String message) throws IOException, InterruptedException {
-        HttpResponse<String> answer = ask("PUT", path, body);
-        assertThat(answer.statusCode()).as(body).isEqualTo(400);
-        assertThat(error(answer)).contains(message);
+        HttpResponse<String> reply = ask("PUT", path, body);
+        assertThat(reply.statusCode()).as(body).isEqualTo(400);
+        assertThat(error(reply)).contains(message);
     }
 }

@@ -1,17 +1,17 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.fixture.EventReader;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -40,7 +40,7 @@ class RelayEventsTest {
     /** Where the members really listen, and where they look for each other. */
     private final Map<MemberId, URI> targets = Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl());
 
-    private final Map<MemberId, URI> fronts = Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl());
+    private final Map<MemberId, URI> frontends = Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl());
 
     @TempDir
     private Path folder;
@@ -77,23 +77,23 @@ class RelayEventsTest {
     }
 
     private RelayMember atTarget(MemberId id) {
-        return Relays.member(id, fronts.get(id), targets.get(id));
+        return Relays.member(id, frontends.get(id), targets.get(id));
     }
 
     /** An etcd member, as far as its transport goes. */
     private JettyRaftTransport startMember(MemberId id, URI listen) {
         JettyRaftTransport transport = JettyRaftTransport.builder(
                         TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(fronts.get(id)))
+                                .peerUrls(List.of(frontends.get(id)))
                                 .peerDialect(Dialect.ETCD)
                                 .build(),
                         new RecordingCallback())
                 .listen(listen.getHost(), listen.getPort())
                 .build();
         running.add(0, transport);
-        fronts.forEach((peer, front) -> {
+        frontends.forEach((peer, frontend) -> {
             if (!peer.equals(id)) {
-                transport.addPeer(peer, List.of(front));
+                transport.addPeer(peer, List.of(frontend));
             }
         });
         transport.start();
@@ -145,7 +145,7 @@ class RelayEventsTest {
                         "\"nextHop\":\"target\",\"standIn\":\"a\"",
                         "\"dials\":1,\"total\":1",
                         targets.get(Relays.B).toString());
-        assertThat(events.await("request-refused", "\"front\":\"b\"", "\"request\":\"stream\""))
+        assertThat(events.await("request-refused", "\"frontend\":\"b\"", "\"request\":\"stream\""))
                 .contains("\"from\":\"a\"", "\"status\":503", "\"reason\":\"peer unreachable\"");
     }
 
@@ -155,7 +155,7 @@ class RelayEventsTest {
         startRelay(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.A), Optional.of(Relays.freeUrl()), Optional.empty()),
                 atTarget(Relays.A),
-                Relays.member(Relays.B, fronts.get(Relays.B), uplink));
+                Relays.member(Relays.B, frontends.get(Relays.B), uplink));
         String begin = ids(events(""));
 
         assertThat(events(begin + "-0-0").await("dial-failed", "\"member\":\"b\"", "\"lane\":\"msgapp\""))
@@ -174,8 +174,8 @@ class RelayEventsTest {
         startRelayOfBoth();
         EventReader events = events("");
         String run = ids(events);
-        URI front = Relays.freeUrl();
-        String c = "{\"name\":\"carl\",\"front\":\"" + front + "\",\"target\":\"";
+        URI frontend = Relays.freeUrl();
+        String c = "{\"name\":\"carl\",\"frontend\":\"" + frontend + "\",\"target\":\"";
 
         ask("PUT", "/v1/members/c", c + "http://127.0.0.1:1\"}");
         ask("PUT", "/v1/members/c", c + "http://127.0.0.1:2\"}");
@@ -184,7 +184,7 @@ class RelayEventsTest {
         ask("DELETE", "/v1/members/d", "");
 
         assertThat(events.await("member-added"))
-                .contains("{\"member\":\"c\",\"name\":\"carl\",\"front\":[\"" + front
+                .contains("{\"member\":\"c\",\"name\":\"carl\",\"frontend\":[\"" + frontend
                         + "\"],\"target\":\"http://127.0.0.1:1\",");
         assertThat(events.await("member-updated")).contains("\"target\":\"http://127.0.0.1:2\"");
         assertThat(events.await("member-removed"))
@@ -202,12 +202,12 @@ class RelayEventsTest {
         startMember(Relays.A, targets.get(Relays.A));
         startMember(Relays.A, Relays.freeUrl());
 
-        assertThat(events.await("member-contested", "\"front\":\"b\",\"from\":\"a\""))
+        assertThat(events.await("member-contested", "\"frontend\":\"b\",\"from\":\"a\""))
                 .contains("\"status\":503", "two processes say that they are this member");
     }
 
     @Test
-    void shouldEndTheAnswersWhenTheRelayEnds() throws Exception {
+    void shouldEndTheResponsesWhenTheRelayEnds() throws Exception {
         startRelayOfBoth();
         EventReader events = events("");
         ids(events);

@@ -1,8 +1,8 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.ScriptedOrigin;
-import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import java.net.URI;
 import org.junit.jupiter.api.AfterEach;
@@ -11,8 +11,8 @@ import org.junit.jupiter.api.BeforeEach;
 /** A running relay in front of member a, which a test plays. Member b is known, and is played by the test too. */
 class RelayFixture {
     final ScriptedOrigin origin = new ScriptedOrigin();
-    final URI front = Relays.freeUrl();
-    final RelayOptions options = Relays.options(Relays.member(Relays.A, front, origin.url()));
+    final URI frontend = Relays.freeUrl();
+    final RelayOptions options = Relays.options(Relays.member(Relays.A, frontend, origin.url()));
     final Relay relay = new Relay(new LogNames(), options);
 
     @BeforeEach

@@ -1,15 +1,15 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.ScriptedOrigin;
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A relay whose next hop turns out to be the relay itself, which nothing showed at its start. */
 class RelayLoopTest {
-    private final URI front = Relays.freeUrl();
-    private final URI frontOfB = Relays.freeUrl();
+    private final URI frontend = Relays.freeUrl();
+    private final URI frontendOfB = Relays.freeUrl();
     private final ScriptedOrigin memberB = new ScriptedOrigin();
     private Relay relay;
 
@@ -32,14 +32,14 @@ class RelayLoopTest {
 
     @BeforeEach
     void start() {
-        URI itself = URI.create("http://localhost:" + front.getPort());
+        URI itself = URI.create("http://localhost:" + frontend.getPort());
         relay = new Relay(
                 new LogNames(),
                 new RelayOptions(
                         Relays.alone(),
                         List.of(
-                                Relays.member(Relays.A, front, itself),
-                                Relays.member(Relays.B, frontOfB, memberB.url())),
+                                Relays.member(Relays.A, frontend, itself),
+                                Relays.member(Relays.B, frontendOfB, memberB.url())),
                         Relays.freeUrl(),
                         Optional.empty(),
                         Optional.empty(),
@@ -82,7 +82,7 @@ class RelayLoopTest {
     }
 
     private String viaOfTheRelay() {
-        try (RawConnection client = RawConnection.to(frontOfB);
+        try (RawConnection client = RawConnection.to(frontendOfB);
                 RawConnection next = askForVersion(client)) {
             return next.head()
                     .lines()
@@ -99,11 +99,11 @@ class RelayLoopTest {
     }
 
     private void assertLoop(String head, byte[] body) {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head).send(body);
 
             assertThat(client.head()).as(head).startsWith("HTTP/1.1 508 ");
-            String line = "the relay's next hop is the relay itself, at the front of member a";
+            String line = "the relay's next hop is the relay itself, at the frontend of member a";
             assertThat(client.text(line.length())).isEqualTo(line);
         }
     }

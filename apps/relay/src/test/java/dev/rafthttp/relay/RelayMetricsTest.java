@@ -1,10 +1,10 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.fixture.DocumentedMetrics;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.fixture.MetricsPage;
+import dev.rafthttp.relay.fixture.Relays;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,7 +28,7 @@ class RelayMetricsTest extends RelayFixture {
         relay.membership().put(Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
         counts().in(MessageType.MsgApp, 2);
         counts().out(MessageType.MsgApp, 1);
-        counts().dropped(MessageType.MsgApp, "no_stand_in");
+        counts().dropped(MessageType.MsgApp, "no_proxy");
         relay.traffic().others().in(MessageType.MsgVote, 1);
 
         String metrics = metrics();
@@ -39,12 +39,14 @@ class RelayMetricsTest extends RelayFixture {
                         "rafthttp_relay_received_messages_total{from=\"other\",to=\"other\",type=\"MsgVote\"} 1.0",
                         "etcd_network_active_peers{Local=\"a\",Remote=\"b\"} 0.0",
                         "etcd_network_active_peers{Local=\"b\",Remote=\"a\"} 0.0");
-        Map<String, String> exported = MetricsPage.rows(metrics);
+        Map<String, String> exported = DocumentedMetrics.rows(metrics);
         exported.keySet().removeIf(name -> !name.startsWith("rafthttp_relay_"));
         assertThat(String.join("\n", exported.values()))
                 .isEqualTo(String.join(
-                        "\n", MetricsPage.section("The traffic of a relay").values()));
-        assertThat(MetricsPage.names()).containsAll(MetricsPage.rows(metrics).keySet());
+                        "\n",
+                        DocumentedMetrics.section("The traffic of a relay").values()));
+        assertThat(DocumentedMetrics.names())
+                .containsAll(DocumentedMetrics.rows(metrics).keySet());
 
         relay.membership().remove(Relays.B);
         assertThat(metrics()).doesNotContain("\"b\"");

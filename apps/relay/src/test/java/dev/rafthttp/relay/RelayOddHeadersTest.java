@@ -1,11 +1,11 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.fixture.OddHeaders;
+import dev.rafthttp.relay.fixture.Relays;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,9 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is a mistake of the client, in the relay's API and at its fronts. */
+/** A header that cannot be read is an error of the client, in the relay's API and at its frontends. */
 class RelayOddHeadersTest {
-    private final URI front = Relays.freeUrl();
+    private final URI frontend = Relays.freeUrl();
     private HttpServer member;
     private Relay relay;
     private URI node;
@@ -32,7 +32,7 @@ class RelayOddHeadersTest {
         member.start();
         RelayOptions options = Relays.options(Relays.member(
                 Relays.A,
-                front,
+                frontend,
                 URI.create("http://127.0.0.1:" + member.getAddress().getPort())));
         node = options.listenNode();
         relay = new Relay(new LogNames(), options);
@@ -53,7 +53,7 @@ class RelayOddHeadersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /version", "POST /raft", "POST /raft/snapshot", "GET /raft/stream/message/b"})
-    void shouldBlameTheClientWhenARequestToAFrontHasAnOddHeader(String request) throws Exception {
-        assertThat(OddHeaders.blamedOnTheServer(front, request)).isEmpty();
+    void shouldBlameTheClientWhenARequestToAFrontendHasAnOddHeader(String request) throws Exception {
+        assertThat(OddHeaders.blamedOnTheServer(frontend, request)).isEmpty();
     }
 }

@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -8,19 +7,20 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
@@ -48,8 +48,8 @@ class RelayRotationTest {
 
     private final TestCa old = new TestCa("old");
     private final TestCa next = new TestCa("next");
-    private final URI frontOfA = secureUrl();
-    private final URI frontOfB = secureUrl();
+    private final URI frontendOfA = secureUrl();
+    private final URI frontendOfB = secureUrl();
     private final RecordingCallback inboxOfB = new RecordingCallback();
     private final LogLines log = LogLines.named("dev.rafthttp");
     private final List<RotatingFiles> files = new ArrayList<>();
@@ -68,8 +68,8 @@ class RelayRotationTest {
 
     @BeforeEach
     void start() throws IOException {
-        a = member(Relays.A, Relays.B, frontOfB, new RecordingCallback());
-        b = member(Relays.B, Relays.A, frontOfA, inboxOfB);
+        a = member(Relays.A, Relays.B, frontendOfB, new RecordingCallback());
+        b = member(Relays.B, Relays.A, frontendOfA, inboxOfB);
     }
 
     @AfterEach
@@ -112,7 +112,7 @@ class RelayRotationTest {
         sendUntil(() -> lines(TIMEOUT) > timeouts
                 || (lines("^ending" + withNew) >= 4 && lines("^opened" + withNew + "relay") >= uplinkStreams));
         sendSome();
-        // Each member and each stand-in reads the files, for the second time.
+        // Each member and each member proxy reads the files, for the second time.
         int transports = 2 + 2 * relays.size();
         for (RotatingFiles each : files) {
             each.trust(next);
@@ -195,7 +195,7 @@ class RelayRotationTest {
         return its.files().renewingWithin(renewal);
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFront, RecordingCallback inbox)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox)
             throws IOException {
         TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
@@ -204,7 +204,7 @@ class RelayRotationTest {
                 .build();
         JettyRaftTransport transport =
                 JettyRaftTransport.builder(config, inbox).listen("127.0.0.1", 0).build();
-        transport.addPeer(other, List.of(itsFront));
+        transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;
     }
@@ -217,8 +217,8 @@ class RelayRotationTest {
                         new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
                         Limits.OF_JVM,
                         Experiment.NONE,
-                        Relays.member(Relays.A, frontOfA, toA),
-                        Relays.member(Relays.B, frontOfB, toB)));
+                        Relays.member(Relays.A, frontendOfA, toA),
+                        Relays.member(Relays.B, frontendOfB, toB)));
         relays.add(relay);
         relay.start();
     }

@@ -1,18 +1,18 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.fixture.DocumentedMetrics;
+import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.fixture.MetricsPage;
-import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -81,9 +81,9 @@ class RelaySafetyTest {
                     .contains("election-safety is violated: term 7 has two leaders, a and b; first: MsgHeartbeat");
             String metrics = ask("GET", options, "/metrics").body();
             assertThat(metrics).contains("rafthttp_safety_violations_total{property=\"election-safety\"} 1.0");
-            Map<String, String> exported = MetricsPage.rows(metrics);
+            Map<String, String> exported = DocumentedMetrics.rows(metrics);
             exported.keySet().removeIf(name -> !name.startsWith("rafthttp_safety_"));
-            assertThat(exported).isEqualTo(MetricsPage.section("Raft's safety"));
+            assertThat(exported).isEqualTo(DocumentedMetrics.section("Raft's safety"));
 
             assertThat(ask("DELETE", options, "/v1/safety").statusCode()).isEqualTo(204);
             assertThat(safety(options).get("count").getAsLong()).isZero();
@@ -97,9 +97,9 @@ class RelaySafetyTest {
             relay.start();
 
             for (String method : new String[] {"GET", "DELETE"}) {
-                HttpResponse<String> answer = ask(method, options, "/v1/safety");
-                assertThat(answer.statusCode()).isEqualTo(403);
-                assertThat(answer.body()).contains("--check-safety");
+                HttpResponse<String> response = ask(method, options, "/v1/safety");
+                assertThat(response.statusCode()).isEqualTo(403);
+                assertThat(response.body()).contains("--check-safety");
             }
             assertThat(ask("GET", options, "/metrics").body()).doesNotContain("rafthttp_safety_");
         }

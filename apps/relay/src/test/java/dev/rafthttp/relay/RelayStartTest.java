@@ -1,14 +1,14 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.rafthttp.testkit.DialWatch;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.testkit.DialWatch;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -25,12 +25,12 @@ class RelayStartTest {
     @TempDir
     private Path folder;
 
-    private RelayOptions options(URI frontOfB, URI target, URI node, String state) {
+    private RelayOptions options(URI frontendOfB, URI target, URI node, String state) {
         return new RelayOptions(
                 Relays.alone(),
                 List.of(
                         Relays.member(Relays.A, Relays.freeUrl(), target),
-                        Relays.member(Relays.B, frontOfB, Relays.freeUrl())),
+                        Relays.member(Relays.B, frontendOfB, Relays.freeUrl())),
                 node,
                 Optional.empty(),
                 Optional.empty(),
@@ -48,17 +48,17 @@ class RelayStartTest {
     }
 
     @Test
-    void shouldDialNobodyWhenAFrontOrTheApiIsTaken() throws IOException {
-        URI front = Relays.freeUrl();
+    void shouldDialNobodyWhenAFrontendOrTheApiIsTaken() throws IOException {
+        URI frontend = Relays.freeUrl();
         URI node = Relays.freeUrl();
         try (DialWatch target = new DialWatch();
-                Relay first = new Relay(new LogNames(), options(front, Relays.freeUrl(), node, "first"))) {
+                Relay first = new Relay(new LogNames(), options(frontend, Relays.freeUrl(), node, "first"))) {
             first.start();
             URI real = target.url();
 
             assertThatExceptionOfType(CannotRunException.class)
-                    .isThrownBy(() -> fail(options(front, real, Relays.freeUrl(), "second")))
-                    .withMessage("cannot listen at " + front + ": Address already in use");
+                    .isThrownBy(() -> fail(options(frontend, real, Relays.freeUrl(), "second")))
+                    .withMessage("cannot listen at " + frontend + ": Address already in use");
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> fail(options(Relays.freeUrl(), real, node, "second")))
                     .withMessage("cannot listen at " + node + ": Address already in use");

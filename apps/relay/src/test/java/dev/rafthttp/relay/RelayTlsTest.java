@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,17 +9,18 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.Lane;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -45,8 +45,8 @@ class RelayTlsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final TestCa ca = new TestCa("ca");
-    private final URI frontOfA = secureUrl();
-    private final URI frontOfB = secureUrl();
+    private final URI frontendOfA = secureUrl();
+    private final URI frontendOfB = secureUrl();
     private final RecordingCallback inboxOfB = new RecordingCallback();
     private final LogLines handshakes = LogLines.named("dev.rafthttp.server.connector.RefusedHandshakes");
 
@@ -64,8 +64,8 @@ class RelayTlsTest {
 
     @BeforeEach
     void start() {
-        a = member(Relays.A, frontOfA, Relays.B, frontOfB, new RecordingCallback());
-        b = member(Relays.B, frontOfB, Relays.A, frontOfA, inboxOfB);
+        a = member(Relays.A, frontendOfA, Relays.B, frontendOfB, new RecordingCallback());
+        b = member(Relays.B, frontendOfB, Relays.A, frontendOfA, inboxOfB);
         relay = new Relay(
                 new LogNames(),
                 new RelayOptions(
@@ -75,8 +75,8 @@ class RelayTlsTest {
                                 Optional.empty(),
                                 Optional.of(ca.mutual(folder, "relay", "127.0.0.1"))),
                         List.of(
-                                Relays.member(Relays.A, frontOfA, a.urls().get(0)),
-                                Relays.member(Relays.B, frontOfB, b.urls().get(0))),
+                                Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
+                                Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
                         node,
                         Optional.empty(),
                         Optional.empty(),
@@ -88,10 +88,11 @@ class RelayTlsTest {
         relay.start();
     }
 
-    private JettyRaftTransport member(MemberId id, URI front, MemberId other, URI itsFront, RecordingCallback inbox) {
+    private JettyRaftTransport member(
+            MemberId id, URI frontend, MemberId other, URI itsFrontend, RecordingCallback inbox) {
         JettyRaftTransport transport = JettyRaftTransport.builder(
                         TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(front))
+                                .peerUrls(List.of(frontend))
                                 .peerDialect(Dialect.ETCD)
                                 .tls(ca.mutual(folder, "member-" + id, "127.0.0.1"))
                                 .dialTimeout(Duration.ofSeconds(10))
@@ -99,7 +100,7 @@ class RelayTlsTest {
                         inbox)
                 .listen("127.0.0.1", 0)
                 .build();
-        transport.addPeer(other, List.of(itsFront));
+        transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;
     }
@@ -143,7 +144,7 @@ class RelayTlsTest {
                     .extracting(Message::getType)
                     .contains(MessageType.MsgHeartbeat, MessageType.MsgApp, MessageType.MsgSnap);
         });
-        assertThat(ask(frontOfB.resolve("/raft/probing"), ca.mutual(folder, "client", "127.0.0.1"))
+        assertThat(ask(frontendOfB.resolve("/raft/probing"), ca.mutual(folder, "client", "127.0.0.1"))
                         .statusCode())
                 .isEqualTo(200);
         assertThat(relay.traffic().of(Relays.A, Relays.B).types()).containsKey(MessageType.MsgSnap);
@@ -151,10 +152,10 @@ class RelayTlsTest {
 
     @Test
     void shouldRefuseAClientWhenItShowsNoCertificateOfTheCa() {
-        PeerTls stranger = new TestCa("other").mutual(folder, "stranger", "127.0.0.1");
+        PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
         PeerTls trusting = PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("relay-ca.pem"));
 
-        assertThatThrownBy(() -> ask(frontOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> ask(frontendOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
 
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(handshakes.warnings())
@@ -168,48 +169,49 @@ class RelayTlsTest {
                 .sslContext(TlsMaterial.load(other).newContext())
                 .build();
         for (String path : List.of("/raft", "/raft/snapshot")) {
-            HttpRequest post = HttpRequest.newBuilder(frontOfB.resolve(path))
+            HttpRequest post = HttpRequest.newBuilder(frontendOfB.resolve(path))
                     .header("X-Server-From", Relays.A.toString())
                     .POST(BodyPublishers.ofByteArray(
                             message(MessageType.MsgHeartbeat).toByteArray()))
                     .build();
 
-            HttpResponse<String> answer = http.send(post, BodyHandlers.ofString());
+            HttpResponse<String> response = http.send(post, BodyHandlers.ofString());
 
-            assertThat(answer.statusCode()).isEqualTo(412);
-            assertThat(answer.body()).startsWith("certificate of another member (the certificate of \"CN=other\"");
+            assertThat(response.statusCode()).isEqualTo(412);
+            assertThat(response.body()).startsWith("certificate of another member (the certificate of \"CN=other\"");
         }
         assertThat(inboxOfB.processed()).isEmpty();
         assertThat(impersonatedAtB()).isEqualTo(2);
     }
 
-    /** How many requests came to the front of b in the name of a, without its certificate. */
+    /** How many requests came to the frontend of b in the name of a, without its certificate. */
     private long impersonatedAtB() throws Exception {
         String status = HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(node.resolve("/v1/status")).build(), BodyHandlers.ofString())
                 .body();
-        JsonObject standIn = JsonParser.parseString(status)
+        JsonObject proxy = JsonParser.parseString(status)
                 .getAsJsonObject()
                 .getAsJsonArray("standIns")
                 .get(1)
                 .getAsJsonObject();
-        return standIn.getAsJsonArray("peers")
+        return proxy.getAsJsonArray("peers")
                 .get(0)
                 .getAsJsonObject()
                 .get("impersonated")
                 .getAsLong();
     }
 
-    /** The first front's connector must not take the TLS of the others with it. */
+    /** The first frontend's connector must not take the TLS of the others with it. */
     @Test
-    void shouldSpeakTlsAtTheNewFrontWhenAMemberMoves() throws Exception {
+    void shouldSpeakTlsAtTheNewFrontendWhenAMemberMoves() throws Exception {
         URI moved = secureUrl();
         PeerTls client = ca.mutual(folder, "client", "127.0.0.1");
 
         relay.membership().put(Relays.member(Relays.B, moved, b.urls().get(0)));
 
         assertThat(ask(moved.resolve("/raft/probing"), client).statusCode()).isEqualTo(200);
-        assertThatThrownBy(() -> ask(frontOfB.resolve("/raft/probing"), client)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> ask(frontendOfB.resolve("/raft/probing"), client))
+                .isInstanceOf(IOException.class);
     }
 
     @Test
@@ -223,7 +225,8 @@ class RelayTlsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> MemberDocument.parse(
                         Relays.C,
-                        JsonParser.parseString("{\"name\":\"c\",\"front\":\"https://x:1\",\"target\":\"http://x:2\"}")
+                        JsonParser.parseString(
+                                        "{\"name\":\"c\",\"frontend\":\"https://x:1\",\"target\":\"http://x:2\"}")
                                 .getAsJsonObject(),
                         topology))
                 .withMessage("target \"http://x:2\": expected https://HOST:PORT; its scheme is not https");

@@ -1,11 +1,11 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.ScriptedOrigin;
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 /** Member b asks for the stream of member a, over sockets: each of the two sees the other one's own words. */
 class RelayedStreamTest {
     private final ScriptedOrigin a = new ScriptedOrigin();
-    private final URI front = Relays.freeUrl();
+    private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(
             new LogNames(),
             Relays.options(
-                    Relays.member(Relays.A, front, a.url()),
+                    Relays.member(Relays.A, frontend, a.url()),
                     Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
 
     @BeforeEach
@@ -35,7 +35,7 @@ class RelayedStreamTest {
     }
 
     private RawConnection ask(String version) {
-        return RawConnection.to(front)
+        return RawConnection.to(frontend)
                 .send("GET /raft/stream/message/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: " + version
                         + "\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a\n\n");
     }

@@ -1,16 +1,16 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.faults.FaultScript;
+import dev.rafthttp.relay.fixture.Relays;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.net.URI;

@@ -1,15 +1,15 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static dev.rafthttp.relay.fixture.Relays.snapshotHead;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.server.connector.SnapshotSlots;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.server.connector.SnapshotSlots;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -46,7 +46,7 @@ class SnapshotTest extends RelayFixture {
                         HttpRequest.newBuilder(options.listenNode().resolve("/v1/tap?type=MsgSnap"))
                                 .build(),
                         BodyHandlers.ofLines());
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 chunk(client, snapshotHead());
@@ -65,7 +65,7 @@ class SnapshotTest extends RelayFixture {
     @Test
     void shouldPassEachPieceOnAtOnceAndCountTheMessageWhenItComesByteForByte() {
         byte[] head = snapshotHead();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 assertThat(next.head().toLowerCase(Locale.ROOT))
@@ -88,7 +88,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldNotLookWholeToTheMemberWhenTheSenderBreaks() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -103,7 +103,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldFailToTheSenderWhenTheMemberBreaks() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -117,7 +117,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldPassTheRefusalOnBeforeTheBodyWhenTheMemberRefusesTheHead() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -130,7 +130,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldAnswer502WithItsWordsWhenAProxyForbids() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -143,7 +143,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldPassTheRefusalOnWhenTheMemberRefusesWithinTheBody() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -161,7 +161,7 @@ class SnapshotTest extends RelayFixture {
     @ValueSource(booleans = {true, false})
     void shouldBeHeardToPassARefusalOnWhenTheWholeDatabaseIsWrittenFirst(boolean memberHangsUp) {
         byte[] piece = new byte[1 << 20];
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -191,7 +191,7 @@ class SnapshotTest extends RelayFixture {
     @Test
     void shouldBeHeardToPassARefusalOnOfAnyRequestWhenItsBodyIsWrittenFirst() {
         byte[] piece = new byte[1 << 20];
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /members/promote/1 HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -208,7 +208,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldNotAskForTheBodyWhenTheMemberRefusesTheHead() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD.replace("\n\n", "\nExpect: 100-continue\n\n"));
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -222,7 +222,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldAskForTheBodyOnlyWhenTheMemberWantsIt() {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD.replace("\n\n", "\nExpect: 100-continue\n\n"));
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -239,7 +239,7 @@ class SnapshotTest extends RelayFixture {
     @Test
     void shouldHangUpWhenTheMemberIsGone() {
         origin.close();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             assertThat(client.isHungUpOn()).isTrue();
         }
@@ -252,7 +252,7 @@ class SnapshotTest extends RelayFixture {
                 .putLong(message.length)
                 .put(message)
                 .array();
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -271,7 +271,7 @@ class SnapshotTest extends RelayFixture {
     void shouldBeHeardToRefuseASnapshotWhenTheWholeDatabaseIsWrittenFirst() {
         byte[] toC = MESSAGE.toBuilder().setTo(Relays.C.value()).build().toByteArray();
         byte[] piece = new byte[1 << 20];
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -293,7 +293,7 @@ class SnapshotTest extends RelayFixture {
     @ParameterizedTest
     @ValueSource(strings = {"000001000000000005", "ffffffffffffffff05", "0000000000000001ff", "000000000000000208"})
     void shouldCountADecodeErrorAndNotHandOnASnapshotWhoseMessageCannotBeRead(String hex) {
-        try (RawConnection client = RawConnection.to(front)) {
+        try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD.replace("Transfer-Encoding: chunked", "Content-Length: 9"));
             try (RawConnection next = origin.accept()) {
                 next.head();
@@ -312,10 +312,10 @@ class SnapshotTest extends RelayFixture {
         List<RawConnection> held = new ArrayList<>();
         try {
             for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
-                held.add(RawConnection.to(front).send(HEAD));
+                held.add(RawConnection.to(frontend).send(HEAD));
                 held.add(origin.accept());
             }
-            try (RawConnection client = RawConnection.to(front)) {
+            try (RawConnection client = RawConnection.to(frontend)) {
                 assertThat(client.send(HEAD).head()).startsWith("HTTP/1.1 503 ");
                 assertThat(client.text(18)).isEqualTo("too many snapshots");
             }

@@ -1,14 +1,14 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.relay.fixture.RawConnection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.nio.file.Path;
@@ -20,13 +20,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two relays whose next hop of a is the other one's front of a: whoever asks for a's stream is sent round. */
+/** Two relays whose next hop of a is the other one's frontend of a: whoever asks for a's stream is sent round. */
 class StreamLoopTest {
     /** As often as an etcd member asks within some seconds. */
     private static final int TRIES = 60;
 
-    private final URI frontOfOne = Relays.freeUrl();
-    private final URI frontOfOther = Relays.freeUrl();
+    private final URI frontendOfOne = Relays.freeUrl();
+    private final URI frontendOfOther = Relays.freeUrl();
     private Relay one;
     private Relay other;
 
@@ -35,8 +35,8 @@ class StreamLoopTest {
 
     @BeforeEach
     void start() {
-        one = relay("one", frontOfOne, frontOfOther);
-        other = relay("other", frontOfOther, frontOfOne);
+        one = relay("one", frontendOfOne, frontendOfOther);
+        other = relay("other", frontendOfOther, frontendOfOne);
     }
 
     @AfterEach
@@ -45,13 +45,13 @@ class StreamLoopTest {
         other.close();
     }
 
-    private Relay relay(String name, URI front, URI target) {
+    private Relay relay(String name, URI frontend, URI target) {
         Relay relay = new Relay(
                 new LogNames(),
                 new RelayOptions(
                         Relays.alone(),
                         List.of(
-                                Relays.member(Relays.A, front, target),
+                                Relays.member(Relays.A, frontend, target),
                                 Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())),
                         Relays.freeUrl(),
                         Optional.empty(),
@@ -71,7 +71,7 @@ class StreamLoopTest {
 
     /** Asks for a's stream to b, as b does, and gives up the former request if it has not been answered. */
     private String ask(String lane) {
-        try (RawConnection client = RawConnection.to(frontOfOne)) {
+        try (RawConnection client = RawConnection.to(frontendOfOne)) {
             client.send("GET /raft/stream/" + lane + "/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: 3.6.0\n"
                     + "X-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a\n\n");
             return client.head().lines().findFirst().orElseThrow();

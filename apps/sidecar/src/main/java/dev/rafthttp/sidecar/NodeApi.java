@@ -9,18 +9,18 @@ import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecar.messages.PostedFrames;
 import dev.rafthttp.sidecar.messages.PostedJson;
 import dev.rafthttp.sidecar.messages.PostedMessages;
-import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.sidecar.peers.PeersApi;
-import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.status.NodeStatus;
-import dev.rafthttp.admin.tap.Tap;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
@@ -43,7 +43,7 @@ public final class NodeApi extends Handler.Wrapper {
 
     /**
      * @param snapshots gets the requests whose path is not known here
-     * @param version the answer to {@code GET /version}
+     * @param version the response to {@code GET /version}
      */
     public NodeApi(
             Outgoing outgoing,
@@ -114,7 +114,7 @@ public final class NodeApi extends Handler.Wrapper {
             return;
         }
         if (link.isAttached()) {
-            Json.answer(response, callback, HttpStatus.OK_200, Json.ok());
+            Json.respond(response, callback, HttpStatus.OK_200, Json.ok());
         } else {
             Json.error(
                     response,

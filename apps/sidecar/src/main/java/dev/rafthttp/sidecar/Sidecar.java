@@ -1,37 +1,37 @@
 package dev.rafthttp.sidecar;
 
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.member.UrlHost;
-import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
-import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.sidecar.messages.NodeFaults;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
+import dev.rafthttp.admin.metrics.History;
+import dev.rafthttp.admin.metrics.HistoryApi;
+import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
+import dev.rafthttp.sidecar.messages.NodeEvents;
+import dev.rafthttp.sidecar.messages.NodeFaults;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecar.messages.Readers;
-import dev.rafthttp.admin.metrics.History;
-import dev.rafthttp.admin.metrics.HistoryApi;
-import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.PeersApi;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
-import dev.rafthttp.admin.safety.SafetyWatch;
-import dev.rafthttp.sidecar.snapshots.ReceivedDatabases;
+import dev.rafthttp.sidecar.snapshots.ReceivedSnapshots;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.status.NodeMetrics;
 import dev.rafthttp.sidecar.status.NodeStatus;
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.store.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
@@ -67,7 +67,7 @@ public final class Sidecar implements Service {
     private final Tap tap;
     private final PrometheusMetrics metrics = new PrometheusMetrics();
     private final EventsApi events;
-    private final ReceivedDatabases databases;
+    private final ReceivedSnapshots databases;
     private final Peers peers;
     private final JettyRaftTransport transport;
     private final Outgoing outgoing;
@@ -103,7 +103,7 @@ public final class Sidecar implements Service {
         Optional<NodeFaults> nodeFaults = faults.map(NodeFaults::new);
         NodeCallback node = new NodeCallback(
                 nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put), removed, told, tap, errors);
-        databases = new ReceivedDatabases(
+        databases = new ReceivedSnapshots(
                 orReleased(() -> new FileSnapshotStore(
                         folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
                         options.limits().snapshotBytes())),

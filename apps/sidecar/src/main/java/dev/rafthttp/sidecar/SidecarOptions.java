@@ -1,13 +1,13 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecar.messages.MemberNames;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TrustedCa;

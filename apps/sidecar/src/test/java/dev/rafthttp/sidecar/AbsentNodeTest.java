@@ -1,22 +1,22 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
 import dev.rafthttp.Protocol;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.messages.MemberNames;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -146,7 +146,7 @@ class AbsentNodeTest extends SidecarFixture {
         fillWith(message(1, MessageType.MsgReadIndex));
         Message vote = message(1, MessageType.MsgVote);
         stream(1, Lane.MESSAGE, Sidecars.frame(vote));
-        await().atMost(PATIENCE).until(() -> node().get("heldBack").getAsInt() == 2);
+        await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == 2);
 
         DataInputStream reader = read();
 
@@ -173,11 +173,11 @@ class AbsentNodeTest extends SidecarFixture {
             posts.add(send(i % PEERS, Protocol.PIPELINE_PATH, "Content-Length: " + posted.length, posted));
         }
         int held = 2 * PEERS + POSTS;
-        await().atMost(PATIENCE).until(() -> node().get("heldBack").getAsInt() == held);
+        await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == held);
 
         // Those that took the requests end when they have found nothing to do.
         await().atMost(PATIENCE).until(() -> threads() < 20);
-        assertThat(node().get("heldBack").getAsInt()).isEqualTo(held);
+        assertThat(node().get("backpressured").getAsInt()).isEqualTo(held);
         for (Socket each : streams) {
             // The head, and acknowledgements again and again: one chunk of them has 13 bytes.
             assertThat(each.getInputStream().readNBytes(400)).hasSize(400);
@@ -205,6 +205,6 @@ class AbsentNodeTest extends SidecarFixture {
             assertThat(new String(each.getInputStream().readNBytes(12), StandardCharsets.US_ASCII))
                     .isEqualTo("HTTP/1.1 204");
         }
-        assertThat(node().get("heldBack").getAsInt()).isZero();
+        assertThat(node().get("backpressured").getAsInt()).isZero();
     }
 }

@@ -1,8 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -14,6 +11,9 @@ import com.networknt.schema.SpecVersion;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.Checkout;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** Holds docs/sidecar-api.yaml and the running server to each other: each answer must be as the document says. */
+/** Holds docs/sidecar-api.yaml and the running server to each other: each response must be as the document says. */
 class ApiDocumentTest extends SidecarFixture {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
     private static final Set<String> METHODS = Set.of("get", "head", "put", "post", "delete");
@@ -93,7 +93,7 @@ class ApiDocumentTest extends SidecarFixture {
         return JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012).getSchema(root);
     }
 
-    /** Makes a request of a documented operation, and holds the answer to the document. */
+    /** Makes a request of a documented operation, and holds the response to the document. */
     private int exercise(String operation, String path, String type, byte[] body, String... headers) throws Exception {
         exercised.add(operation);
         String method = operation.substring(0, operation.indexOf(' '));
@@ -104,39 +104,39 @@ class ApiDocumentTest extends SidecarFixture {
         if (headers.length > 0) {
             request.headers(headers);
         }
-        HttpResponse<InputStream> answer = http.send(request.build(), BodyHandlers.ofInputStream());
-        running.add(0, answer.body());
-        String at = operation + " → " + answer.statusCode();
+        HttpResponse<InputStream> reply = http.send(request.build(), BodyHandlers.ofInputStream());
+        running.add(0, reply.body());
+        String at = operation + " → " + reply.statusCode();
         JsonNode responses = document.at("/paths/"
                 + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method + "/responses");
-        assertThat(responses.has(String.valueOf(answer.statusCode()))).as(at).isTrue();
-        JsonNode response = resolved(responses.get(String.valueOf(answer.statusCode())));
+        assertThat(responses.has(String.valueOf(reply.statusCode()))).as(at).isTrue();
+        JsonNode response = resolved(responses.get(String.valueOf(reply.statusCode())));
         response.path("headers")
                 .properties()
-                .forEach(header -> assertThat(answer.headers().firstValue(header.getKey()))
+                .forEach(header -> assertThat(reply.headers().firstValue(header.getKey()))
                         .as(at + " " + header.getKey())
                         .isPresent());
         if (method.equals("head")) {
             assertThat(response.has("content")).as(at).isFalse();
-            assertThat(answer.body().read()).as(at).isEqualTo(-1);
-            return answer.statusCode();
+            assertThat(reply.body().read()).as(at).isEqualTo(-1);
+            return reply.statusCode();
         }
-        String given = answer.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
+        String given = reply.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
         if (!response.has("content")) {
             assertThat(given).as(at).isEmpty();
-            return answer.statusCode();
+            return reply.statusCode();
         }
         assertThat(response.get("content").has(given)).as(at + " " + given).isTrue();
         if (given.equals("application/json")) {
-            JsonNode json = mapper.readTree(whole(answer.body()));
+            JsonNode json = mapper.readTree(whole(reply.body()));
             assertThat(schema(response.get("content").get(given).get("schema")).validate(json))
                     .as(at + " " + json)
                     .isEmpty();
         }
-        return answer.statusCode();
+        return reply.statusCode();
     }
 
-    /** To the end, or to the end of the line that is an object, where the answer goes on. */
+    /** To the end, or to the end of the line that is an object, where the response goes on. */
     private static byte[] whole(InputStream body) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         int depth = 0;

@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.util.Optional;
@@ -75,7 +75,7 @@ class EventsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldBeginEveryAnswerWithTheRunAndNotGoBackInIt() throws Exception {
+    void shouldBeginEveryResponseWithTheRunAndNotGoBackInIt() throws Exception {
         a();
         BufferedReader first = lines(nodeA.resolve("/v1/events"));
         b(Optional.empty());
@@ -114,7 +114,7 @@ class EventsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldNameAWrongIdAndEndTheAnswersProperlyWhenTheSidecarEnds() throws Exception {
+    void shouldNameAWrongIdAndEndTheResponsesProperlyWhenTheSidecarEnds() throws Exception {
         Sidecar a = a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 

@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -12,11 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Wrong bodies: each gets an answer, and the sidecar continues to work. */
+/** Wrong bodies: each gets a response, and the sidecar continues to work. */
 class GarbageTest extends SidecarFixture {
     private static final int SILENCE_MILLIS = 60_000;
 
-    /** The client writes until it has the answer, however long that takes, so the body never ends. */
+    /** The client writes until it has the response, however long that takes, so the body never ends. */
     @Test
     void shouldAnswerABodyOfZeroesAtItsFirstFrameAndLiveOn() throws Exception {
         a();
@@ -27,9 +27,9 @@ class GarbageTest extends SidecarFixture {
             writer.setDaemon(true);
             writer.start();
 
-            String answer = readAnswer(client.getInputStream());
+            String response = readResponse(client.getInputStream());
 
-            assertThat(answer).startsWith("HTTP/1.1 400 ").contains("offset 0");
+            assertThat(response).startsWith("HTTP/1.1 400 ").contains("offset 0");
             assertThat(writer.isAlive())
                     .as("whether the client was still writing")
                     .isTrue();
@@ -51,19 +51,19 @@ class GarbageTest extends SidecarFixture {
                 out.write(zeroes);
             }
         } catch (IOException closedByTheTest) {
-            // It has read its answer, or fails because there is none.
+            // It has read its response, or fails because there is none.
         }
     }
 
     /** To the end of its JSON. */
-    private static String readAnswer(InputStream in) throws IOException {
-        StringBuilder answer = new StringBuilder();
+    private static String readResponse(InputStream in) throws IOException {
+        StringBuilder response = new StringBuilder();
         int next = in.read();
         while (next >= 0 && next != '}') {
-            answer.append((char) next);
+            response.append((char) next);
             next = in.read();
         }
-        return answer.toString();
+        return response.toString();
     }
 
     @Test
@@ -74,10 +74,10 @@ class GarbageTest extends SidecarFixture {
             byte[] garbage = new byte[1 + random.nextInt(5_000)];
             random.nextBytes(garbage);
 
-            HttpResponse<String> answer = post(garbage);
+            HttpResponse<String> response = post(garbage);
 
-            assertThat(answer.statusCode()).isIn(400, 413);
-            assertThat(answer.body()).contains("\"error\":").contains("offset");
+            assertThat(response.statusCode()).isIn(400, 413);
+            assertThat(response.body()).contains("\"error\":").contains("offset");
         }
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
     }

@@ -1,16 +1,16 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The log lines about mistakes of the node are limited in number, and name the right thread. */
+/** The log lines about errors of the node are limited in number, and name the right thread. */
 class LimitedLinesTest extends SidecarFixture {
     private final CapturedLines node = new CapturedLines("dev.rafthttp.sidecar");
 

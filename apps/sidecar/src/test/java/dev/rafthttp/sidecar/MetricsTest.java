@@ -1,14 +1,14 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.fixture.DocumentedMetrics;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.fixture.MetricsPage;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.DataInputStream;
 import java.net.Socket;
 import java.net.URI;
@@ -28,10 +28,10 @@ class MetricsTest extends SidecarFixture {
     private static final String JSON = "application/json";
 
     private String metrics(URI node) throws Exception {
-        HttpResponse<String> answer = get(node.resolve("/metrics"));
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
-        return answer.body();
+        HttpResponse<String> response = get(node.resolve("/metrics"));
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
+        return response.body();
     }
 
     private static double value(String metrics, String series) {
@@ -129,20 +129,20 @@ class MetricsTest extends SidecarFixture {
         for (int i = 0; i <= Limits.OF_JVM.apiConnections() / 4; i++) {
             running.add(0, new Socket(nodeB.getHost(), nodeB.getPort()));
         }
-        Map<String, String> page = new TreeMap<>(MetricsPage.section("Metrics with etcd's names"));
-        page.putAll(MetricsPage.section("Messages, streams and peers"));
-        page.putAll(MetricsPage.section("The HTTP API and connections"));
-        page.putAll(MetricsPage.section("The node of a sidecar"));
+        Map<String, String> page = new TreeMap<>(DocumentedMetrics.section("Metrics with etcd's names"));
+        page.putAll(DocumentedMetrics.section("Messages, streams and peers"));
+        page.putAll(DocumentedMetrics.section("The HTTP API and connections"));
+        page.putAll(DocumentedMetrics.section("The node of a sidecar"));
 
         await().atMost(PATIENCE).untilAsserted(() -> {
-            Map<String, String> exported = MetricsPage.rows(metrics(nodeA));
-            exported.putAll(MetricsPage.rows(metrics(nodeB)));
+            Map<String, String> exported = DocumentedMetrics.rows(metrics(nodeA));
+            exported.putAll(DocumentedMetrics.rows(metrics(nodeB)));
             Map<String, String> ofProcess = new TreeMap<>(exported);
             ofProcess.keySet().removeIf(name -> !name.startsWith("jvm_") && !name.startsWith("process_"));
             exported.keySet().removeAll(ofProcess.keySet());
 
             assertThat(String.join("\n", exported.values())).isEqualTo(String.join("\n", page.values()));
-            assertThat(MetricsPage.section("The process")).containsAllEntriesOf(ofProcess);
+            assertThat(DocumentedMetrics.section("The process")).containsAllEntriesOf(ofProcess);
         });
     }
 }

@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.net.URI;
@@ -53,12 +53,12 @@ class NodeHttpTest extends SidecarFixture {
         for (Map.Entry<String, String> path : paths.entrySet()) {
             for (String method : List.of("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE")) {
                 if (!List.of(path.getValue().split(", ")).contains(method)) {
-                    HttpResponse<String> answer = ask(method, path.getKey(), new byte[0]);
+                    HttpResponse<String> response = ask(method, path.getKey(), new byte[0]);
 
-                    assertThat(answer.statusCode())
+                    assertThat(response.statusCode())
                             .as("%s %s", method, path.getKey())
                             .isEqualTo(405);
-                    assertThat(answer.headers().firstValue("Allow"))
+                    assertThat(response.headers().firstValue("Allow"))
                             .as("%s %s", method, path.getKey())
                             .hasValue(path.getValue());
                 }
@@ -70,11 +70,11 @@ class NodeHttpTest extends SidecarFixture {
     void shouldAnswerHeadWithTheHeadOfGetAndNotReadMessages() throws Exception {
         a();
         for (String path : List.of("/v1/messages", "/v1/events", "/v1/tap", "/v1/peers", "/v1/peers/b", "/v1/status")) {
-            HttpResponse<String> answer = ask("HEAD", path, new byte[0]);
+            HttpResponse<String> response = ask("HEAD", path, new byte[0]);
 
-            assertThat(answer.statusCode()).as(path).isEqualTo(200);
-            assertThat(answer.headers().firstValue("Content-Type")).as(path).isPresent();
-            assertThat(answer.body()).as(path).isEmpty();
+            assertThat(response.statusCode()).as(path).isEqualTo(200);
+            assertThat(response.headers().firstValue("Content-Type")).as(path).isPresent();
+            assertThat(response.body()).as(path).isEmpty();
         }
         assertThat(ask("GET", "/readyz", new byte[0]).statusCode()).isEqualTo(503);
         assertThat(ask("HEAD", "/readyz", new byte[0]).statusCode()).isEqualTo(503);
@@ -97,10 +97,10 @@ class NodeHttpTest extends SidecarFixture {
                         .statusCode())
                 .isEqualTo(415);
         for (String path : List.of("/v1/messages", "/v1/snapshots")) {
-            HttpResponse<String> answer = ask(
+            HttpResponse<String> response = ask(
                     "POST", path, new byte[] {0x1f, (byte) 0x8b}, "Content-Type", octets, "Content-Encoding", "gzip");
-            assertThat(answer.statusCode()).as(path).isEqualTo(415);
-            assertThat(answer.body()).contains("Content-Encoding gzip");
+            assertThat(response.statusCode()).as(path).isEqualTo(415);
+            assertThat(response.body()).contains("Content-Encoding gzip");
         }
         assertThat(ask("POST", "/v1/messages", frames(1, 1), "Content-Encoding", "identity")
                         .statusCode())
@@ -119,8 +119,8 @@ class NodeHttpTest extends SidecarFixture {
                 "*/*", "text/plain",
                 "text/html,application/xhtml+xml,*/*;q=0.8", "text/plain");
         for (Map.Entry<String, String> accept : tap.entrySet()) {
-            HttpResponse<String> answer = ask("HEAD", "/v1/tap", new byte[0], "Accept", accept.getKey());
-            assertThat(answer.headers().firstValue("Content-Type").orElse(""))
+            HttpResponse<String> response = ask("HEAD", "/v1/tap", new byte[0], "Accept", accept.getKey());
+            assertThat(response.headers().firstValue("Content-Type").orElse(""))
                     .as(accept.getKey())
                     .startsWith(accept.getValue());
         }
@@ -186,11 +186,11 @@ class NodeHttpTest extends SidecarFixture {
     void shouldSpeakWordsOfItsOwnOfWhatIsNoJson() throws Exception {
         a();
 
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
                 ask("PUT", "/v1/peers/c", "{\"urls\":]".getBytes(StandardCharsets.UTF_8), "Content-Type", JSON);
 
-        assertThat(answer.statusCode()).isEqualTo(400);
-        assertThat(answer.body())
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.body())
                 .contains("not JSON")
                 .contains("expected a JSON object")
                 .doesNotContain("gson");
@@ -208,9 +208,9 @@ class NodeHttpTest extends SidecarFixture {
                     .getBytes(StandardCharsets.US_ASCII));
             out.write(new byte[length]);
 
-            byte[] answer = client.getInputStream().readAllBytes();
+            byte[] response = client.getInputStream().readAllBytes();
 
-            assertThat(new String(answer, StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 413");
+            assertThat(new String(response, StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 413");
         }
     }
 }

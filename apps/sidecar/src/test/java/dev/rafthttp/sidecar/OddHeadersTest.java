@@ -1,16 +1,16 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
-import dev.rafthttp.admin.fixture.OddHeaders;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.fixture.OddHeaders;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is a mistake of the client, at both sides of a sidecar. */
+/** A header that cannot be read is an error of the client, at both sides of a sidecar. */
 class OddHeadersTest extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {

@@ -1,13 +1,13 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.BufferedReader;
 import java.net.URI;
 import java.net.http.HttpResponse;
@@ -84,10 +84,10 @@ class PeersTest extends SidecarFixture {
         a();
         delete(one("b"));
 
-        HttpResponse<String> answer = put(one("b"), peer(peerB));
+        HttpResponse<String> response = put(one("b"), peer(peerB));
 
-        assertThat(answer.statusCode()).isEqualTo(409);
-        assertThat(answer.body()).contains("peer b has been removed").contains("expected another ID");
+        assertThat(response.statusCode()).isEqualTo(409);
+        assertThat(response.body()).contains("peer b has been removed").contains("expected another ID");
         assertSet(json(get(peers)), List.of(), List.of("b"));
     }
 
@@ -97,12 +97,12 @@ class PeersTest extends SidecarFixture {
         put(one("c"), peer(URI.create("http://127.0.0.1:9")));
         delete(one("d"));
 
-        HttpResponse<String> answer = put(
+        HttpResponse<String> response = put(
                 peers,
                 "{\"peers\":{\"e\":{\"urls\":[\"http://127.0.0.1:9\"],\"dialect\":\"etcd\"}},\"removed\":[\"f\",\"c\"]}");
 
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertSet(json(answer), List.of("e"), List.of("c", "f"));
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertSet(json(response), List.of("e"), List.of("c", "f"));
         first.close();
         a();
         // Not b, which is in the options.
@@ -116,10 +116,10 @@ class PeersTest extends SidecarFixture {
                 .mapToObj(id -> "\"" + Integer.toHexString(0x1000 + id) + "\":" + peer(peerB))
                 .collect(Collectors.joining(","));
 
-        HttpResponse<String> answer = put(peers, "{\"peers\":{" + many + "},\"removed\":[]}");
+        HttpResponse<String> response = put(peers, "{\"peers\":{" + many + "},\"removed\":[]}");
 
-        assertThat(answer.statusCode()).isEqualTo(409);
-        assertThat(answer.body()).contains("257 peers: expected at most 256");
+        assertThat(response.statusCode()).isEqualTo(409);
+        assertThat(response.body()).contains("257 peers: expected at most 256");
         assertSet(json(get(peers)), List.of("b"), List.of());
     }
 
@@ -130,11 +130,11 @@ class PeersTest extends SidecarFixture {
         awaitStreams();
         String since = activeSince();
 
-        HttpResponse<String> answer = put(
+        HttpResponse<String> response = put(
                 peers,
                 "{\"peers\":{\"b\":" + peer(peerB) + ",\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}},\"removed\":[]}");
 
-        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(response.statusCode()).isEqualTo(200);
         assertThat(activeSince()).isEqualTo(since);
     }
 
@@ -148,9 +148,9 @@ class PeersTest extends SidecarFixture {
     }
 
     /** @param expected the body that was put, and what its error must say */
-    private static void assertRefused(HttpResponse<String> answer, int status, String[] expected) {
-        assertThat(answer.statusCode()).as(expected[0]).isEqualTo(status);
-        String error = json(answer).get("error").getAsString();
+    private static void assertRefused(HttpResponse<String> response, int status, String[] expected) {
+        assertThat(response.statusCode()).as(expected[0]).isEqualTo(status);
+        String error = json(response).get("error").getAsString();
         for (int part = 1; part < expected.length; part++) {
             assertThat(error).contains(expected[part]);
         }

@@ -1,14 +1,14 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.LogLines;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The answers to {@code POST /v1/messages}, and the messages that arrive, over HTTP on loopback. */
+/** The responses to {@code POST /v1/messages}, and the messages that arrive, over HTTP on loopback. */
 class PostedMessagesTest extends SidecarFixture {
     private static final String JSON = "application/json";
 
@@ -47,9 +47,9 @@ class PostedMessagesTest extends SidecarFixture {
         awaitStreams();
         DataInputStream in = read();
 
-        JsonObject answer = json(postJson(heartbeat(1) + "\n" + heartbeat(2) + "\n\n" + heartbeat(3) + heartbeat(4)));
+        JsonObject response = json(postJson(heartbeat(1) + "\n" + heartbeat(2) + "\n\n" + heartbeat(3) + heartbeat(4)));
 
-        assertThat(answer.get("accepted").getAsLong()).isEqualTo(4);
+        assertThat(response.get("accepted").getAsLong()).isEqualTo(4);
         for (int commit = 1; commit <= 4; commit++) {
             assertThat(next(in).getCommit()).isEqualTo(commit);
         }
@@ -64,9 +64,9 @@ class PostedMessagesTest extends SidecarFixture {
         post(frames(1, 3));
         String read = lines.readLine() + "\n" + lines.readLine() + "\n" + lines.readLine() + "\n";
 
-        JsonObject answer = json(postJson(read));
+        JsonObject response = json(postJson(read));
 
-        assertThat(answer.get("accepted").getAsLong()).isEqualTo(3);
+        assertThat(response.get("accepted").getAsLong()).isEqualTo(3);
         assertThat(lines.readLine()).isEqualTo(read.substring(0, read.indexOf('\n')));
     }
 
@@ -74,11 +74,11 @@ class PostedMessagesTest extends SidecarFixture {
     void shouldNameTheOffsetAndWhatWasTakenBeforeWhenThereIsNoMessageBehindTheLast() throws Exception {
         a();
 
-        HttpResponse<String> answer = postJson(heartbeat(1) + "\n" + heartbeat(2) + "\nnonsense");
-        JsonObject counts = json(answer);
+        HttpResponse<String> response = postJson(heartbeat(1) + "\n" + heartbeat(2) + "\nnonsense");
+        JsonObject counts = json(response);
 
         int offset = 2 * (heartbeat(1).length() + 1);
-        assertThat(answer.statusCode()).isEqualTo(400);
+        assertThat(response.statusCode()).isEqualTo(400);
         assertThat(counts.get("error").getAsString()).contains("offset " + offset);
         assertThat(counts.get("accepted").getAsLong() + counts.get("dropped").getAsLong())
                 .isEqualTo(2);
@@ -96,10 +96,10 @@ class PostedMessagesTest extends SidecarFixture {
         a();
 
         for (String each : List.of("{}", "{\"term\":\"7\"}", "{\"responses\":[]}")) {
-            HttpResponse<String> answer = postJson(each);
+            HttpResponse<String> response = postJson(each);
 
-            assertThat(answer.statusCode()).as(each).isEqualTo(400);
-            assertThat(answer.body()).contains("the object at offset 0").contains("type");
+            assertThat(response.statusCode()).as(each).isEqualTo(400);
+            assertThat(response.body()).contains("the object at offset 0").contains("type");
         }
         String unknownType = "{\"type\":99,\"from\":\"10\",\"to\":\"11\"}";
         assertThat(postJson(unknownType).statusCode()).isEqualTo(200);
@@ -124,10 +124,10 @@ class PostedMessagesTest extends SidecarFixture {
                 Message.newBuilder().setType(MessageType.MsgHeartbeat).build()));
         body.writeBytes(Sidecars.frame(good));
 
-        JsonObject answer = json(post(body.toByteArray()));
+        JsonObject response = json(post(body.toByteArray()));
 
-        assertThat(answer.get("accepted").getAsLong()).isEqualTo(1);
-        assertThat(answer.get("dropped").getAsLong()).isEqualTo(53);
+        assertThat(response.get("accepted").getAsLong()).isEqualTo(1);
+        assertThat(response.get("dropped").getAsLong()).isEqualTo(53);
         assertThat(next(in)).isEqualTo(good);
         JsonObject dropped = dropped();
         assertThat(dropped.get("from_mismatch").getAsLong()).isEqualTo(51);
@@ -182,15 +182,15 @@ class PostedMessagesTest extends SidecarFixture {
                 .setTo(Sidecars.B.value())
                 .build();
 
-        JsonObject answer = json(post(Sidecars.frame(transfer)));
+        JsonObject response = json(post(Sidecars.frame(transfer)));
 
-        assertThat(answer.get("accepted").getAsLong()).isEqualTo(1);
+        assertThat(response.get("accepted").getAsLong()).isEqualTo(1);
         assertThat(dropped().entrySet()).isEmpty();
         assertThat(next(in)).isEqualTo(transfer);
     }
 
     @Test
-    void shouldRecognizeAFramingMistakeAndWarnWhenABodyHasNoFrames() throws Exception {
+    void shouldRecognizeAFramingErrorAndWarnWhenABodyHasNoFrames() throws Exception {
         a();
         byte[] message = Sidecars.message(1).toByteArray();
         byte[] u32 = ByteBuffer.allocate(Integer.BYTES + message.length)
@@ -198,10 +198,10 @@ class PostedMessagesTest extends SidecarFixture {
                 .put(message)
                 .array();
         try (LogLines log = LogLines.named("dev.rafthttp.sidecar")) {
-            HttpResponse<String> answer = post(u32);
+            HttpResponse<String> response = post(u32);
 
-            assertThat(answer.statusCode()).isEqualTo(400);
-            assertThat(answer.body())
+            assertThat(response.statusCode()).isEqualTo(400);
+            assertThat(response.body())
                     .contains("u32 length of " + message.length + ", big-endian")
                     .contains("big-endian u64, then the message");
             assertThat(post(message).body()).contains("without a length");
@@ -212,7 +212,7 @@ class PostedMessagesTest extends SidecarFixture {
         }
     }
 
-    /** The answer must not be lost with the connection, however long the client writes before it reads. */
+    /** The response must not be lost with the connection, however long the client writes before it reads. */
     @Test
     void shouldAnswerAClientThatWritesAllBeforeItReads() throws Exception {
         a();
@@ -229,9 +229,9 @@ class PostedMessagesTest extends SidecarFixture {
             for (int i = 0; i < chunks; i++) {
                 out.write(ones);
             }
-            byte[] answer = client.getInputStream().readAllBytes();
+            byte[] response = client.getInputStream().readAllBytes();
 
-            assertThat(new String(answer, StandardCharsets.US_ASCII))
+            assertThat(new String(response, StandardCharsets.US_ASCII))
                     .startsWith("HTTP/1.1 413")
                     .contains("\"accepted\": 0");
         }
@@ -252,10 +252,10 @@ class PostedMessagesTest extends SidecarFixture {
             out.flush();
             InputStream in = client.getInputStream();
 
-            String answer = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
+            String response = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
 
-            assertThat(answer).startsWith("HTTP/1.1 400").contains("offset " + frame.length);
-            JsonObject counts = JsonParser.parseString(answer.substring(answer.indexOf("\r\n\r\n")))
+            assertThat(response).startsWith("HTTP/1.1 400").contains("offset " + frame.length);
+            JsonObject counts = JsonParser.parseString(response.substring(response.indexOf("\r\n\r\n")))
                     .getAsJsonObject();
             assertThat(counts.get("accepted").getAsLong()
                             + counts.get("dropped").getAsLong())

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.io.DataInputStream;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -68,9 +68,9 @@ class SidecarFaultsTest extends SidecarFixture {
         a();
 
         for (String method : new String[] {"GET", "PUT", "DELETE"}) {
-            HttpResponse<String> answer = faults(method, "{\"rules\":[]}");
-            assertThat(answer.statusCode()).as(method).isEqualTo(403);
-            assertThat(answer.body()).as(method).contains("--enable-faults");
+            HttpResponse<String> response = faults(method, "{\"rules\":[]}");
+            assertThat(response.statusCode()).as(method).isEqualTo(403);
+            assertThat(response.body()).as(method).contains("--enable-faults");
         }
     }
 }

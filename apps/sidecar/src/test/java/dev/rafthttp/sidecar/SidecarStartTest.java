@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.rafthttp.testkit.DialWatch;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.DialWatch;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,7 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,10 +8,12 @@ import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.Protocol;
-import dev.rafthttp.testkit.LogLines;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.InputStream;
@@ -47,10 +47,10 @@ class SidecarTest extends SidecarFixture {
         awaitStreams();
         DataInputStream in = read();
 
-        JsonObject answer = json(post(frames(1, 1000)));
+        JsonObject response = json(post(frames(1, 1000)));
 
-        assertThat(answer.get("accepted").getAsLong()).isEqualTo(1000);
-        assertThat(answer.get("dropped").getAsLong()).isZero();
+        assertThat(response.get("accepted").getAsLong()).isEqualTo(1000);
+        assertThat(response.get("dropped").getAsLong()).isZero();
         for (long index = 1; index <= 1000; index++) {
             assertThat(next(in)).isEqualTo(Sidecars.message(index));
         }
@@ -68,14 +68,14 @@ class SidecarTest extends SidecarFixture {
                 BodyHandlers.ofInputStream());
         running.add(0, reader.body());
 
-        HttpResponse<String> answer = ask(
+        HttpResponse<String> response = ask(
                 "POST",
                 nodeA.resolve("/v1/messages"),
                 "application/json",
                 "{\"type\":\"MsgHeartbeat\",\"from\":\"10\",\"to\":\"11\",\"commit\":\"7\"}"
                         .getBytes(StandardCharsets.UTF_8));
 
-        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(response.statusCode()).isEqualTo(200);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int next = reader.body().read(); next != '\n'; next = reader.body().read()) {
             line.write(next);
@@ -162,11 +162,11 @@ class SidecarTest extends SidecarFixture {
         awaitStreams();
 
         // Far more than the inbox, a lane's queue and all socket buffers between them take.
-        JsonObject answer = json(post(largeFrames(40_000)));
+        JsonObject response = json(post(largeFrames(40_000)));
         await().atMost(PATIENCE).until(() -> b.inbox().size() >= 4096);
 
         assertThat(b.inbox().size()).isEqualTo(4096);
-        assertThat(answer.get("dropped").getAsLong()).isPositive();
+        assertThat(response.get("dropped").getAsLong()).isPositive();
         assertThat(json(get(nodeB.resolve("/v1/status")))
                         .getAsJsonObject("node")
                         .get("attached")
@@ -174,7 +174,7 @@ class SidecarTest extends SidecarFixture {
                 .isFalse();
         DataInputStream in = read();
         long before = 0;
-        for (long count = 0; count < answer.get("accepted").getAsLong(); count++) {
+        for (long count = 0; count < response.get("accepted").getAsLong(); count++) {
             long index = next(in).getIndex();
             assertThat(index).isGreaterThan(before);
             before = index;
@@ -353,9 +353,9 @@ class SidecarTest extends SidecarFixture {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(socket));
             channel.write(ByteBuffer.wrap("GET /healthz HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII)));
-            ByteBuffer answer = ByteBuffer.allocate(64);
-            channel.read(answer);
-            assertThat(new String(answer.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
+            ByteBuffer response = ByteBuffer.allocate(64);
+            channel.read(response);
+            assertThat(new String(response.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
         }
         sidecar.close();
         assertThat(socket).doesNotExist();

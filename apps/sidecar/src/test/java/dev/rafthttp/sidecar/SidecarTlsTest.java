@@ -1,13 +1,13 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import java.io.DataInputStream;
@@ -113,7 +113,7 @@ class SidecarTlsTest extends SidecarFixture {
     void shouldRefuseARequestWhenItsSenderShowsNoCertificate() throws Exception {
         startA();
         // Trusts the CA, so that it is the sidecar that refuses.
-        PeerTls stranger = new TestCa("other").mutual(folder, "stranger", "127.0.0.1");
+        PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
         SSLContext context = TlsMaterial.load(PeerTls.mutual(
                         stranger.certFile(),
                         stranger.keyFile(),
@@ -148,12 +148,12 @@ class SidecarTlsTest extends SidecarFixture {
         assertThat(peerOfA().get("impersonated").getAsLong()).isEqualTo(2);
     }
 
-    /** The status, if there is an answer. */
+    /** The status, if there is a response. */
     private static Optional<Integer> send(SSLContext context, HttpRequest request) throws InterruptedException {
         try {
-            HttpResponse<Void> answer =
+            HttpResponse<Void> response =
                     HttpClient.newBuilder().sslContext(context).build().send(request, BodyHandlers.discarding());
-            return Optional.of(answer.statusCode());
+            return Optional.of(response.statusCode());
         } catch (IOException refused) {
             return Optional.empty();
         }

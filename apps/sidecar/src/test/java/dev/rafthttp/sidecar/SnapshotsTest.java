@@ -1,7 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +7,8 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -74,10 +74,10 @@ class SnapshotsTest extends SidecarFixture {
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
         DataInputStream in = read();
 
-        HttpResponse<String> answer = send(snapshot(1200), database);
+        HttpResponse<String> response = send(snapshot(1200), database);
 
-        assertThat(answer.statusCode()).isEqualTo(202);
-        assertThat(json(answer).get("id").getAsString()).isEqualTo("b-1-1200");
+        assertThat(response.statusCode()).isEqualTo(202);
+        assertThat(json(response).get("id").getAsString()).isEqualTo("b-1-1200");
         assertThat(next(in)).isEqualTo(snapshot(1200));
         assertThat(fetch("GET", "1-1200").body()).isEqualTo(database);
         String line = events.readLine();
@@ -94,9 +94,9 @@ class SnapshotsTest extends SidecarFixture {
         DataInputStream in = read();
         URI url = nodeA.resolve("/v1/snapshots");
 
-        HttpResponse<String> answer = ask("POST", url, "application/octet-stream", body(snapshot(20), database));
+        HttpResponse<String> response = ask("POST", url, "application/octet-stream", body(snapshot(20), database));
 
-        assertThat(answer.statusCode()).isEqualTo(202);
+        assertThat(response.statusCode()).isEqualTo(202);
         assertThat(next(in)).isEqualTo(snapshot(20));
         assertThat(fetch("GET", "1-20").body()).isEqualTo(database);
     }
@@ -107,7 +107,7 @@ class SnapshotsTest extends SidecarFixture {
         b(Optional.empty());
         DataInputStream in = read();
 
-        HttpResponse<String> answer = http.send(
+        HttpResponse<String> response = http.send(
                 HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
                         .timeout(LIMIT)
                         .expectContinue(true)
@@ -115,7 +115,7 @@ class SnapshotsTest extends SidecarFixture {
                         .build(),
                 BodyHandlers.ofString());
 
-        assertThat(answer.statusCode()).isEqualTo(202);
+        assertThat(response.statusCode()).isEqualTo(202);
         assertThat(next(in)).isEqualTo(snapshot(21));
         assertThat(fetch("GET", "1-21").body()).isEqualTo(database);
     }
@@ -127,9 +127,9 @@ class SnapshotsTest extends SidecarFixture {
         DataInputStream in = read();
         byte[] body = body(snapshot(22), database);
 
-        String answer = raw("POST /v1/snapshots HTTP/1.0\r\nContent-Length: " + body.length + "\r\n\r\n", body);
+        String response = raw("POST /v1/snapshots HTTP/1.0\r\nContent-Length: " + body.length + "\r\n\r\n", body);
 
-        assertThat(answer).startsWith("HTTP/1.1 202").contains("b-1-22");
+        assertThat(response).startsWith("HTTP/1.1 202").contains("b-1-22");
         assertThat(next(in)).isEqualTo(snapshot(22));
         assertThat(fetch("GET", "1-22").body()).isEqualTo(database);
     }
@@ -139,11 +139,11 @@ class SnapshotsTest extends SidecarFixture {
         a();
         byte[] body = body(snapshot(23), database);
 
-        String answer = raw(
+        String response = raw(
                 "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nContent-Length: 11\r\n\r\n",
                 Arrays.copyOf(body, 11));
 
-        assertThat(answer)
+        assertThat(response)
                 .startsWith("HTTP/1.1 400")
                 .contains("offset 11")
                 .contains("expected a big-endian u64 length");
@@ -176,7 +176,7 @@ class SnapshotsTest extends SidecarFixture {
                 .array();
     }
 
-    /** Sends a request to the sidecar of a, and no more after it; the whole answer. */
+    /** Sends a request to the sidecar of a, and no more after it; the whole response. */
     private String raw(String head, byte[] body) throws IOException {
         try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
             socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
@@ -193,7 +193,7 @@ class SnapshotsTest extends SidecarFixture {
         b(Optional.empty());
         DataInputStream in = read();
         send(snapshot(5), database);
-        // The database is stored by then; the answer comes when it has been read.
+        // The database is stored by then; the response comes when it has been read.
         next(in);
 
         HttpResponse<byte[]> range = fetch("GET", "1-5", "Range", "bytes=1000000-1000099");
@@ -254,10 +254,10 @@ class SnapshotsTest extends SidecarFixture {
         send(snapshot(41), database);
         next(in);
 
-        HttpResponse<byte[]> answer = fetch("GET", "1-41", "Range", "bytes=0-9,20-29");
+        HttpResponse<byte[]> response = fetch("GET", "1-41", "Range", "bytes=0-9,20-29");
 
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.body()).isEqualTo(database);
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.body()).isEqualTo(database);
         HttpResponse<byte[]> head = fetch("HEAD", "1-41");
         assertThat(head.statusCode()).isEqualTo(200);
         assertThat(head.headers().firstValueAsLong("Content-Length")).hasValue(database.length);
@@ -360,10 +360,10 @@ class SnapshotsTest extends SidecarFixture {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
-        HttpResponse<String> answer = send(snapshot(3), database);
+        HttpResponse<String> response = send(snapshot(3), database);
 
         // Little is read before the peer turns out to be away; then the rest is not waited for.
-        assertThat(answer.statusCode()).isIn(202, 502);
+        assertThat(response.statusCode()).isIn(202, 502);
         String line = events.readLine();
         while (!line.contains("\"state\":\"failed\"")) {
             line = events.readLine();

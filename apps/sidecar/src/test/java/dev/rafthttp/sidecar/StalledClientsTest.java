@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,7 +43,7 @@ class StalledClientsTest extends SidecarFixture {
     private void stall(int count, byte[]... parts) throws IOException {
         for (int i = 0; i < count; i++) {
             Socket client = new Socket();
-            // So that the answer to one that does not read cannot all be in a buffer.
+            // So that the response to one that does not read cannot all be in a buffer.
             client.setReceiveBufferSize(4 << 10);
             client.connect(new InetSocketAddress("127.0.0.1", nodeA.getPort()));
             running.add(0, client);
@@ -105,7 +105,7 @@ class StalledClientsTest extends SidecarFixture {
         assertServed();
     }
 
-    private static boolean hasAnswer(Socket client) {
+    private static boolean hasResponse(Socket client) {
         try {
             return client.getInputStream().available() > 0;
         } catch (IOException e) {
@@ -147,25 +147,27 @@ class StalledClientsTest extends SidecarFixture {
         assertServed();
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(clients.stream()
-                                .filter(StalledClientsTest::hasAnswer)
+                                .filter(StalledClientsTest::hasResponse)
                                 .count())
                         .isEqualTo(CLIENTS - SENDING));
         await().untilAsserted(StalledClientsTest::assertNoThreadReadsADatabase);
-        List<String> answers = new ArrayList<>();
+        List<String> responses = new ArrayList<>();
         for (Socket client : clients) {
             client.shutdownOutput();
         }
         for (Socket client : clients) {
             client.setSoTimeout((int) LIMIT.toMillis());
-            answers.add(line(client));
+            responses.add(line(client));
         }
-        assertThat(answers.stream().filter(answer -> answer.contains(" 503 ")).count())
+        assertThat(responses.stream()
+                        .filter(response -> response.contains(" 503 "))
+                        .count())
                 .isEqualTo(CLIENTS - SENDING);
         assertThat(json(get(nodeA.resolve("/v1/status"))).has("peers")).isTrue();
     }
 
     @Test
-    void shouldServeOthersWhenClientsDoNotReadTheirAnswers() throws Exception {
+    void shouldServeOthersWhenClientsDoNotReadTheirResponses() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();

@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -1,8 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +8,9 @@ import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.examples.TapSpans;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.Checkout;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
@@ -39,7 +39,7 @@ class TracingPageTest extends SidecarFixture {
     }
 
     @Test
-    void shouldMakeASpanOfAnAppendAndItsAnswer() throws Exception {
+    void shouldMakeASpanOfAnAppendAndItsResponse() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams(nodeA);

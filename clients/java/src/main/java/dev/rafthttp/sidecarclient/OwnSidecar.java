@@ -20,14 +20,14 @@ record OwnSidecar(SidecarHttp http, MemberId member, ClusterId cluster) {
      * Asks the sidecar for its status. Blocks for at most 5 s.
      *
      * @throws WrongSidecarException if it is another member's
-     * @throws IOException if there is no answer, or not the expected one
+     * @throws IOException if there is no response, or not the expected one
      */
     SidecarStatus status() throws IOException, InterruptedException, WrongSidecarException {
-        ContentResponse answer = http.ask(HttpMethod.GET, STATUS_PATH);
-        if (answer.getStatus() != HttpStatus.OK_200) {
-            throw SidecarHttp.refused(answer.getStatus(), answer.getContentAsString());
+        ContentResponse response = http.ask(HttpMethod.GET, STATUS_PATH);
+        if (response.getStatus() != HttpStatus.OK_200) {
+            throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
         }
-        SidecarStatus status = SidecarStatus.parse(answer.getContentAsString());
+        SidecarStatus status = SidecarStatus.parse(response.getContentAsString());
         if (!status.member().equals(member) || !status.cluster().equals(cluster)) {
             throw new WrongSidecarException("the sidecar at " + http + " is that of member " + status.member()
                     + " in cluster " + status.cluster() + ": expected member " + member + " in cluster " + cluster);

@@ -141,7 +141,7 @@ public final class SidecarClient implements AutoCloseable {
      * Asks the sidecar for its status. Blocks for at most 5 s. Only between {@link #start} and {@link #close}.
      *
      * @throws WrongSidecarException if the sidecar belongs to another member
-     * @throws IOException if there is no answer, or not the expected one
+     * @throws IOException if there is no response, or not the expected one
      */
     public SidecarStatus status() throws IOException, InterruptedException, WrongSidecarException {
         return sidecar.status();

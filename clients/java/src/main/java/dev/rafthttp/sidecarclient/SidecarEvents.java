@@ -52,18 +52,18 @@ final class SidecarEvents implements LongRequest.Attempt {
     @Override
     public void run(Runnable connected) throws IOException, InterruptedException, WrongSidecarException {
         Map<String, String> headers = lastId == null ? Map.of() : Map.of(LAST_EVENT_ID, lastId);
-        try (InputStream answer = sidecar.http().get(PATH, headers)) {
+        try (InputStream response = sidecar.http().get(PATH, headers)) {
             // The status is read after the events have begun, so that no change between the two is missed.
             active.addAll(sidecar.status().active());
             connected.run();
-            ServerSentEvents events = new ServerSentEvents(answer);
+            ServerSentEvents events = new ServerSentEvents(response);
             for (Optional<ServerSentEvents.Event> event = events.next(); event.isPresent(); event = events.next()) {
                 happened(event.get());
             }
         } finally {
             active.clear();
         }
-        throw new EOFException("the sidecar ended its answer");
+        throw new EOFException("the sidecar ended its response");
     }
 
     private void happened(ServerSentEvents.Event event) {

@@ -42,7 +42,7 @@ public final class SidecarHttp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
 
     /** The sidecar is on the same machine, and answers much sooner if it answers at all. */
-    private static final long ANSWER_SECONDS = 5;
+    private static final long RESPONSE_SECONDS = 5;
 
     /** A node that is busy holds its posts back, as it does with those of its sidecar. */
     private static final long POST_SECONDS = 30;
@@ -87,7 +87,7 @@ public final class SidecarHttp implements AutoCloseable {
         trusted.map(FollowedCa::new).ifPresent(connector::setSslContextFactory);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
-        http.setConnectTimeout(TimeUnit.SECONDS.toMillis(ANSWER_SECONDS));
+        http.setConnectTimeout(TimeUnit.SECONDS.toMillis(RESPONSE_SECONDS));
         // A long request may be idle for hours.
         http.setIdleTimeout(0);
     }
@@ -113,12 +113,12 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a request without a body, and waits for the whole answer, for at most 5 s.
+     * Sends a request without a body, and waits for the whole response, for at most 5 s.
      *
      * @throws IOException if there is none
      */
     ContentResponse ask(HttpMethod method, String path) throws IOException, InterruptedException {
-        return whole(request(method, path), ANSWER_SECONDS);
+        return whole(request(method, path), RESPONSE_SECONDS);
     }
 
     private static ContentResponse whole(Request request, long seconds) throws IOException, InterruptedException {
@@ -127,53 +127,53 @@ public final class SidecarHttp implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e);
         } catch (TimeoutException e) {
-            throw noAnswer(seconds, e);
+            throw noResponse(seconds, e);
         }
     }
 
     /**
-     * Sends a {@code GET}; returns with the head of its answer, after at most 5 s.
+     * Sends a {@code GET}; returns with the head of its response, after at most 5 s.
      *
      * @param path the path, and the query if there is one
      * @param headers the headers of the request, by name
      * @return the body, which may last for weeks. Any thread may close it, which ends the connection and a read that
      *     blocks
-     * @throws IOException if there is no answer, or its status is not 200
+     * @throws IOException if there is no response, or its status is not 200
      */
     public InputStream get(String path, Map<String, String> headers) throws IOException, InterruptedException {
         Request request = request(HttpMethod.GET, path).headers(fields -> headers.forEach(fields::put));
         InputStreamResponseListener listener = new InputStreamResponseListener();
         request.send(listener);
-        Answer answer = new Answer(request, listener.getInputStream());
+        Answer response = new Answer(request, listener.getInputStream());
         try {
-            awaitHead(listener, answer);
-            return answer;
+            awaitHead(listener, response);
+            return response;
         } catch (IOException | InterruptedException e) {
-            answer.close();
+            response.close();
             throw e;
         }
     }
 
     /**
-     * Sends a {@code POST}, and waits for the whole answer, for at most 30 s.
+     * Sends a {@code POST}, and waits for the whole response, for at most 30 s.
      *
      * @param path the path, and the query if there is one
-     * @return the body of the answer, of at most 2 MiB
-     * @throws IOException if there is no answer, or its status is not 2xx
+     * @return the body of the response, of at most 2 MiB
+     * @throws IOException if there is no response, or its status is not 2xx
      */
     public String post(String path, String contentType, byte[] body) throws IOException, InterruptedException {
         Request request = request(HttpMethod.POST, path).body(new BytesRequestContent(contentType, body));
-        ContentResponse answer = whole(request, POST_SECONDS);
-        if (!HttpStatus.isSuccess(answer.getStatus())) {
-            throw refused(answer.getStatus(), answer.getContentAsString());
+        ContentResponse response = whole(request, POST_SECONDS);
+        if (!HttpStatus.isSuccess(response.getStatus())) {
+            throw refused(response.getStatus(), response.getContentAsString());
         }
-        return answer.getContentAsString();
+        return response.getContentAsString();
     }
 
-    private static void awaitHead(InputStreamResponseListener answer, InputStream body)
+    private static void awaitHead(InputStreamResponseListener response, InputStream body)
             throws IOException, InterruptedException {
         try {
-            Response head = answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            Response head = response.get(RESPONSE_SECONDS, TimeUnit.SECONDS);
             if (head.getStatus() != HttpStatus.OK_200) {
                 byte[] refusal = body.readNBytes(MAX_REFUSAL_BYTES);
                 throw refused(head.getStatus(), new String(refusal, StandardCharsets.UTF_8));
@@ -181,15 +181,15 @@ public final class SidecarHttp implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e);
         } catch (TimeoutException e) {
-            throw noAnswer(ANSWER_SECONDS, e);
+            throw noResponse(RESPONSE_SECONDS, e);
         }
     }
 
-    private static IOException noAnswer(long seconds, TimeoutException cause) {
-        return new IOException("no answer within " + seconds + " s", cause);
+    private static IOException noResponse(long seconds, TimeoutException cause) {
+        return new IOException("no response within " + seconds + " s", cause);
     }
 
-    /** The exception for an answer with an unexpected status. */
+    /** The exception for a response with an unexpected status. */
     static IOException refused(int status, String body) {
         return new IOException("it answered " + status + ": " + body.strip());
     }
@@ -209,7 +209,7 @@ public final class SidecarHttp implements AutoCloseable {
         return sidecar.toString();
     }
 
-    /** The body of an answer. Closing it ends the connection. */
+    /** The body of a response. Closing it ends the connection. */
     private static final class Answer extends FilterInputStream {
         private final Request request;
 

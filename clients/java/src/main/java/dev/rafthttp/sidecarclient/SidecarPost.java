@@ -18,20 +18,20 @@ import org.eclipse.jetty.io.Content;
  * <p>Written by one thread.
  */
 final class SidecarPost extends BufferingResponseListener implements AutoCloseable {
-    private static final int MAX_ANSWER_BYTES = 4 << 10;
+    private static final int MAX_RESPONSE_BYTES = 4 << 10;
     private static final String CONTENT_TYPE = "application/octet-stream";
 
     private final AsyncRequestContent body = new AsyncRequestContent(CONTENT_TYPE);
-    private final CompletableFuture<Answer> answer = new CompletableFuture<>();
+    private final CompletableFuture<Answer> reply = new CompletableFuture<>();
     private final Request request;
     private final Runnable ended;
 
-    /** The sidecar's answer. */
+    /** The sidecar's response. */
     record Answer(int status, String text) {}
 
     /** @param ended called when the post has ended, perhaps several times, on a thread that must not be blocked */
     SidecarPost(SidecarHttp http, String path, Runnable ended) {
-        super(MAX_ANSWER_BYTES);
+        super(MAX_RESPONSE_BYTES);
         this.request = http.request(HttpMethod.POST, path).body(body);
         this.ended = ended;
     }
@@ -56,13 +56,13 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     }
 
     /**
-     * Waits for the answer.
+     * Waits for the response.
      *
      * @throws IOException if the post ends without one
      */
-    Answer answer() throws IOException, InterruptedException {
+    Answer reply() throws IOException, InterruptedException {
         try {
-            return answer.get();
+            return reply.get();
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e.getCause());
         }
@@ -70,20 +70,20 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
 
     @Override
     public void onSuccess(Response response) {
-        answer.complete(new Answer(response.getStatus(), String.valueOf(getContentAsString())));
+        reply.complete(new Answer(response.getStatus(), String.valueOf(getContentAsString())));
         ended(new IOException("it answered " + response.getStatus()));
     }
 
     @Override
     public void onFailure(Response response, Throwable failure) {
-        answer.completeExceptionally(failure);
+        reply.completeExceptionally(failure);
         ended(failure);
     }
 
     @Override
     public void onComplete(Result result) {
         if (result.isFailed()) {
-            answer.completeExceptionally(result.getFailure());
+            reply.completeExceptionally(result.getFailure());
             ended(result.getFailure());
         }
     }

@@ -34,14 +34,14 @@ final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink
     public void run(Runnable connected) throws IOException, InterruptedException, WrongSidecarException {
         sidecar.status();
         MessageDecoder decoder = new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
-        try (InputStream answer = sidecar.http().get(SidecarSender.PATH, Map.of())) {
+        try (InputStream response = sidecar.http().get(SidecarSender.PATH, Map.of())) {
             connected.run();
             byte[] bytes = new byte[READ_BYTES];
-            for (int read = answer.read(bytes); read >= 0; read = answer.read(bytes)) {
+            for (int read = response.read(bytes); read >= 0; read = response.read(bytes)) {
                 decoder.decode(ByteBuffer.wrap(bytes, 0, read), this);
             }
         }
-        throw new EOFException("the sidecar ended its answer");
+        throw new EOFException("the sidecar ended its response");
     }
 
     @Override

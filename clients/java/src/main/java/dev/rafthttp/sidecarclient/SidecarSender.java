@@ -71,8 +71,8 @@ final class SidecarSender implements LongRequest.Attempt {
             connected.run();
             tellDropped();
             write(own, post);
-            SidecarPost.Answer answer = post.answer();
-            throw SidecarHttp.refused(answer.status(), answer.text());
+            SidecarPost.Answer response = post.reply();
+            throw SidecarHttp.refused(response.status(), response.text());
         } finally {
             dropped.add(own.close());
         }

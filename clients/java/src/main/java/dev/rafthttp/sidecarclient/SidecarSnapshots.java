@@ -62,13 +62,14 @@ final class SidecarSnapshots {
             if (write(message, post) && write(database, post)) {
                 post.end();
             } else {
-                // Either there is an answer, or none will come.
+                // Either there is a response, or none will come.
                 post.hangUp();
             }
-            SidecarPost.Answer answer = post.answer();
-            isToBeTold = answer.status() == HttpStatus.ACCEPTED_202 || answer.status() == HttpStatus.BAD_GATEWAY_502;
-            if (answer.status() != HttpStatus.ACCEPTED_202) {
-                throw SidecarHttp.refused(answer.status(), answer.text());
+            SidecarPost.Answer response = post.reply();
+            isToBeTold =
+                    response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
+            if (response.status() != HttpStatus.ACCEPTED_202) {
+                throw SidecarHttp.refused(response.status(), response.text());
             }
         } finally {
             if (!isToBeTold) {
@@ -105,7 +106,7 @@ final class SidecarSnapshots {
             post.write(bytes);
             return true;
         } catch (IOException ended) {
-            // The answer says why.
+            // The response says why.
             return false;
         }
     }
@@ -117,11 +118,11 @@ final class SidecarSnapshots {
 
     /** As {@link SidecarClient#deleteSnapshot}. */
     boolean delete(long term, long index) throws IOException, InterruptedException {
-        ContentResponse answer = http.ask(HttpMethod.DELETE, path(term, index));
-        return switch (answer.getStatus()) {
+        ContentResponse response = http.ask(HttpMethod.DELETE, path(term, index));
+        return switch (response.getStatus()) {
             case HttpStatus.NO_CONTENT_204 -> true;
             case HttpStatus.NOT_FOUND_404 -> false;
-            default -> throw SidecarHttp.refused(answer.getStatus(), answer.getContentAsString());
+            default -> throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
         };
     }
 

@@ -2,9 +2,9 @@ package dev.rafthttp.sidecarclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

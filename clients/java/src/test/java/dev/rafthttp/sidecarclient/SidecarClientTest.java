@@ -8,14 +8,14 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -154,7 +154,7 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldReadAgainWhenTheSidecarEndsAnAnswer() throws IOException {
+    void shouldReadAgainWhenTheSidecarEndsAResponse() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         SidecarClient client = connected(tcp);
         List<Message> messages = messages(2);

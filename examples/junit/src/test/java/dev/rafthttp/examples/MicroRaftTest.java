@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.junit.RaftRelay;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.kv.RaftGroup;
 import dev.rafthttp.kvstore.kv.TransportLink;
-import dev.rafthttp.junit.RaftRelay;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

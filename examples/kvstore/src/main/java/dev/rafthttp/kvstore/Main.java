@@ -3,12 +3,12 @@ package dev.rafthttp.kvstore;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.demo.DemoCommand;
 import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.node.NodeCommand;
 import dev.rafthttp.metrics.TransportMetrics;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.PrintStream;
 import java.util.List;
@@ -45,7 +45,7 @@ public final class Main {
                 environment,
                 out,
                 err,
-                mistakes -> List.of(new DemoCommand(transports, mistakes, out, stop), new NodeCommand(mistakes, stop)));
+                errors -> List.of(new DemoCommand(transports, errors, out, stop), new NodeCommand(errors, stop)));
     }
 
     private static RaftTransport overHttp(

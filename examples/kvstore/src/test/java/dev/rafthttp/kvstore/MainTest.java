@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.MemoryNetwork;
-import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
 import dev.rafthttp.store.FolderLock;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -101,7 +101,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTellEveryMistakeInALineWhenANodesOptionsAreWrong() {
+    void shouldTellEveryErrorInALineWhenANodesOptionsAreWrong() {
         int status = Main.run(
                 new String[] {"node", "--node", "x"},
                 new MemoryNetwork(),

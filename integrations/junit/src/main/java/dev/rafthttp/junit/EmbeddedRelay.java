@@ -1,25 +1,25 @@
 package dev.rafthttp.junit;
 
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.relay.proxy.Topology;
-import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.RelayOptions;
-import dev.rafthttp.relay.Relay;
-import dev.rafthttp.member.ClusterId;
-import java.util.Optional;
-import java.time.Duration;
-import java.net.URI;
 import com.google.gson.JsonObject;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.Relay;
+import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.safety.SafetyReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -41,8 +41,15 @@ final class EmbeddedRelay implements AutoCloseable {
         }
         RelayOptions options = new RelayOptions(
                 new Topology(cluster, Optional.empty(), Optional.empty(), Optional.empty()),
-                members, api, Optional.empty(), Optional.empty(), Duration.ofSeconds(1), folder, Limits.OF_JVM,
-                new Experiment(true, true), Optional.empty());
+                members,
+                api,
+                Optional.empty(),
+                Optional.empty(),
+                Duration.ofSeconds(1),
+                folder,
+                Limits.OF_JVM,
+                new Experiment(true, true),
+                Optional.empty());
         relay = new Relay(new LogNames(), options, watch);
     }
 
@@ -55,7 +62,7 @@ final class EmbeddedRelay implements AutoCloseable {
      * Makes faults beside those that are there.
      *
      * @param plan as the body of {@code PUT /v1/faults}
-     * @throws IllegalArgumentException naming every mistake
+     * @throws IllegalArgumentException naming every error
      */
     void addFaults(JsonObject plan) {
         relay.addFaults(plan);

@@ -27,7 +27,7 @@ final class EtcdProcesses {
                 "etcd",
                 "--name=" + name,
                 "--data-dir=" + folder.resolve(name),
-                "--initial-advertise-peer-urls=" + urls.front(),
+                "--initial-advertise-peer-urls=" + urls.frontend(),
                 "--listen-peer-urls=" + urls.target(),
                 "--listen-client-urls=" + urls.client(),
                 "--advertise-client-urls=" + urls.client()));

@@ -1,19 +1,18 @@
 package dev.rafthttp.junit;
 
-import java.util.Set;
-import dev.rafthttp.relay.proxy.RelayMember;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.safety.SafetyViolation;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -21,11 +20,11 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
@@ -43,7 +42,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * static final RaftRelay RELAY = RaftRelay.between("a", "b", "c");
  * }</pre>
  *
- * <p>Each member tells the others its {@linkplain #front front} as its URL, and listens at its {@linkplain #target target}. After
+ * <p>Each member tells the others its {@linkplain #frontend frontend} as its URL, and listens at its {@linkplain #target target}. After
  * each test the faults end. When a test fails, its exception gets the seed and the last messages. The methods for faults and
  * messages may be called by any thread, all others by the thread of the test.
  */
@@ -72,7 +71,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
             members.put(names.get(i), new MemberUrls(free.get(3 * i), free.get(3 * i + 1), free.get(3 * i + 2)));
         }
         List<RelayMember> proxied = names.stream()
-                .map(name -> new RelayMember(id(name), name, List.of(front(name)), target(name)))
+                .map(name -> new RelayMember(id(name), name, List.of(frontend(name)), target(name)))
                 .toList();
         relay = new EmbeddedRelay(cluster(), proxied, free.get(3 * names.size()), messages::saw);
     }
@@ -103,8 +102,8 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /** The URL that a member tells the others: etcd's {@code --initial-advertise-peer-urls}. */
-    public URI front(String member) {
-        return urls(member).front();
+    public URI frontend(String member) {
+        return urls(member).frontend();
     }
 
     /** The URL at which a member listens for its peers: etcd's {@code --listen-peer-urls}. */
@@ -117,9 +116,9 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         return urls(member).client();
     }
 
-    /** The ID of a member, which follows from its front. */
+    /** The ID of a member, which follows from its frontend. */
     public MemberId id(String member) {
-        return ClusterIdentity.memberId(List.of(front(member)), TOKEN);
+        return ClusterIdentity.memberId(List.of(frontend(member)), TOKEN);
     }
 
     /** The IDs of all members, in the order of their names in {@link #members}. */
@@ -134,7 +133,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     /** The options of etcd that say who the members are: {@code --initial-cluster} and {@code --initial-cluster-token}. */
     public List<String> etcdOptions() {
-        return List.of("--initial-cluster=" + named(MemberUrls::front), "--initial-cluster-token=" + TOKEN);
+        return List.of("--initial-cluster=" + named(MemberUrls::frontend), "--initial-cluster-token=" + TOKEN);
     }
 
     /**
@@ -158,14 +157,14 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     public RaftTransport transport(String member, RaftCallback node) {
         URI listen = target(member);
         TransportConfig config = TransportConfig.builder(id(member), cluster())
-                .peerUrls(List.of(front(member)))
+                .peerUrls(List.of(frontend(member)))
                 .build();
         RaftTransport transport = JettyRaftTransport.builder(config, node)
                 .listen(listen.getHost(), listen.getPort())
                 .build();
         for (String other : members.keySet()) {
             if (!other.equals(member)) {
-                transport.addPeer(id(other), List.of(front(other)), Dialect.ETCD);
+                transport.addPeer(id(other), List.of(frontend(other)), Dialect.ETCD);
             }
         }
         return transport;

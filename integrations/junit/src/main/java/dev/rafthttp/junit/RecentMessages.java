@@ -1,8 +1,8 @@
 package dev.rafthttp.junit;
 
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.json.MessageText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

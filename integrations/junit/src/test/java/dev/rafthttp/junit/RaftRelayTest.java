@@ -14,10 +14,10 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Doing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -206,10 +206,16 @@ class RaftRelayTest {
 
     @Test
     void shouldGiveEachMemberUrlsOfItsOwn() {
-        assertThat(RELAY.etcdOptions()).contains("--initial-cluster=a=" + RELAY.front("a") + ",b=" + RELAY.front("b"));
-        assertThat(RELAY.front("a"))
-                .isNotIn(RELAY.target("a"), RELAY.client("a"), RELAY.front("b"), RELAY.target("b"), RELAY.client("b"));
-        assertThatThrownBy(() -> RELAY.front("c")).hasMessage("member c: expected one of [a, b]");
+        assertThat(RELAY.etcdOptions())
+                .contains("--initial-cluster=a=" + RELAY.frontend("a") + ",b=" + RELAY.frontend("b"));
+        assertThat(RELAY.frontend("a"))
+                .isNotIn(
+                        RELAY.target("a"),
+                        RELAY.client("a"),
+                        RELAY.frontend("b"),
+                        RELAY.target("b"),
+                        RELAY.client("b"));
+        assertThatThrownBy(() -> RELAY.frontend("c")).hasMessage("member c: expected one of [a, b]");
         assertThatThrownBy(() -> RELAY.isolate("x")).hasMessageContaining("from \"x\"");
     }
 

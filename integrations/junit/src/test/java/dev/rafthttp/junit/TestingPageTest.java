@@ -1,11 +1,10 @@
 package dev.rafthttp.junit;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,7 +15,8 @@ class TestingPageTest {
     @ParameterizedTest
     @ValueSource(strings = {"EtcdTest", "MicroRaftTest"})
     void shouldShowATestThatRuns(String name) throws IOException {
-        String source = Files.readString(Checkout.resolve("examples/junit/src/test/java/dev/rafthttp/examples/" + name + ".java"));
+        String source = Files.readString(
+                Checkout.resolve("examples/junit/src/test/java/dev/rafthttp/examples/" + name + ".java"));
         String test = source.substring(source.indexOf("class " + name));
 
         assertThat(Files.readString(Checkout.resolve("docs/testing-your-raft.md")))

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>A new leader begins at the end of its own log. A follower that lacks entries rejects the request, and MicroRaft 0.7 then
  * goes back by one entry ({@code AppendEntriesFailureResponseHandler}). For thousands of entries this took a minute, in which
  * nothing could be committed without that follower. {@link MicroRaftTransport} therefore names the newest entry that the
- * follower has taken. Here MicroRaft gets the answers to all the requests that it need not send any more.
+ * follower has taken. Here MicroRaft gets the responses to all the requests that it need not send any more.
  */
 final class Rejections {
     /** A follower that lacks more entries than this is asked again. */
@@ -43,7 +43,7 @@ final class Rejections {
         if (newestTaken > 0
                 && leads(leader, rejection.getTerm())
                 && !rejected.equals(latest.put(rejection.getFrom(), rejected))) {
-            // Only the last answer has the number of the request, without which MicroRaft sends no other one.
+            // Only the last response has the number of the request, without which MicroRaft sends no other one.
             Message.Builder unsent = rejection.toBuilder().setContext(ByteString.EMPTY);
             long end = Math.max(newestTaken + 2, nextIndex - MOST);
             for (; nextIndex > end; nextIndex--) {
@@ -54,7 +54,7 @@ final class Rejections {
                 mapping.read(rejection.toBuilder().setRejectHint(nextIndex).build()));
     }
 
-    /** A node that has lost the lead would log a warning for each answer. */
+    /** A node that has lost the lead would log a warning for each response. */
     private static boolean leads(RaftNode node, long term) {
         RaftTerm current = node.getTerm();
         return current.getTerm() == term && node.getLocalEndpoint().equals(current.getLeaderEndpoint());

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.LogLines;
 import io.microraft.RaftNode;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
@@ -64,7 +64,7 @@ class MicroRaftCallbackTest {
                 .containsExactly(30L, 29L, 28L, 27L);
         assertThat(calls)
                 .extracting(call -> ((AppendEntriesFailureResponse) call).getFlowControlSequenceNumber())
-                .as("the leader sends the next request after the answer to the latest one")
+                .as("the leader sends the next request after the response to the latest one")
                 .containsExactly(0L, 0L, 0L, rejection.getFlowControlSequenceNumber());
     }
 

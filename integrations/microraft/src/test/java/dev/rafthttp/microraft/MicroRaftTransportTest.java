@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.LogLines;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.RaftMessage;
 import java.lang.reflect.Proxy;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out that a number went back which may only grow, although messages may overtake each other. A lower number counts
- * only if the higher one was seen at least {@link SafetyJudge#LATENESS_MILLIS} earlier: no message is overtaken by that
+ * only if the higher one was seen at least {@link SafetyChecker#LATENESS_MILLIS} earlier: no message is overtaken by that
  * much.
  *
  * <p>Numbers are kept per interval, so that memory is constant: a number becomes the limit after one to two intervals.
@@ -26,7 +26,7 @@ final class HighWater {
     private @Nullable Mark earlier;
     private @Nullable Mark current;
 
-    /** Takes the number of a message. Returns an earlier and higher number, if there is one that proves a mistake. */
+    /** Takes the number of a message. Returns an earlier and higher number, if there is one that proves an error. */
     Optional<Mark> saw(long value, Seen seen) {
         advance(seen.timeMillis());
         if (limit != null && value < limit.value) {
@@ -44,12 +44,12 @@ final class HighWater {
             return;
         }
         long passedMillis = nowMillis - startMillis;
-        if (passedMillis >= SafetyJudge.LATENESS_MILLIS) {
+        if (passedMillis >= SafetyChecker.LATENESS_MILLIS) {
             limit = Mark.higher(limit, earlier);
             earlier = current;
             current = null;
             startMillis = nowMillis;
-            if (passedMillis >= 2 * SafetyJudge.LATENESS_MILLIS) {
+            if (passedMillis >= 2 * SafetyChecker.LATENESS_MILLIS) {
                 limit = Mark.higher(limit, earlier);
                 earlier = null;
             }

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The directions between two members, each with the numbers that may only grow in its messages. Guarded by the judge. */
+/** The directions between two members, each with the numbers that may only grow in its messages. Guarded by the checker. */
 final class Links {
     /** Enough for a cluster of 64 members. */
     static final int MAX = 4096;

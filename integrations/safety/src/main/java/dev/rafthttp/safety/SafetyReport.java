@@ -3,7 +3,7 @@ package dev.rafthttp.safety;
 import java.util.List;
 
 /**
- * What a judge has found so far.
+ * What a checker has found so far.
  *
  * @param messages how many messages it has seen
  * @param count how many violations it has found. Messages that repeat a violation count once

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What leaders have shown of their logs. For each index the entry of the newest leader is kept, or the committed entry if
- * one is known. Guarded by the judge.
+ * one is known. Guarded by the checker.
  *
  * <p>Memory grows with the log up to a limit: 16 bytes per entry. The entries are in segments of {@value #SEGMENT}, and an old
  * segment becomes the new one.

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of one term: who led it, who voted for whom, and what its leader had committed. Guarded by the judge. */
+/** What is known of one term: who led it, who voted for whom, and what its leader had committed. Guarded by the checker. */
 final class Term {
     /** Enough for a cluster of any size that Raft is used with. */
     private static final int MAX_VOTERS = 64;
@@ -33,7 +33,7 @@ final class Term {
         Seen known = leader;
         if (known == null) {
             leader = seen;
-            // A leader has voted for itself. If it has not, that is its mistake in this term.
+            // A leader has voted for itself. If it has not, that is its error in this term.
             votesFor(seen.from(), seen.from(), seen, violations);
         } else if (known.from() != seen.from()) {
             violations.add(

@@ -3,7 +3,7 @@ package dev.rafthttp.safety;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The newest terms. Guarded by the judge. */
+/** The newest terms. Guarded by the checker. */
 final class Terms {
     /** Hours of elections that nobody wins, or years of a healthy cluster. */
     static final int MAX = 1024;

@@ -7,7 +7,7 @@ import java.util.Set;
 
 /**
  * The violations that were found. After a violation many messages repeat it: a second leader sends heartbeats for as long
- * as it lives. Each combination of property, term and member therefore counts once. Guarded by the judge.
+ * as it lives. Each combination of property, term and member therefore counts once. Guarded by the checker.
  */
 final class Violations {
     /** The first violations explain the later ones. */

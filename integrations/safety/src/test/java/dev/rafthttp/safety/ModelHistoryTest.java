@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The judge sees random histories of a small Raft: of a correct one, and of ones with a mistake. */
+/** The checker sees random histories of a small Raft: of a correct one, and of ones with an error. */
 class ModelHistoryTest {
     private static final long SEED = Seed.or(20261224);
     private static final int HISTORIES = 10;
@@ -17,7 +17,7 @@ class ModelHistoryTest {
 
     private static List<SafetyViolation> judge(long seed, Mutation mutation, long messages) {
         List<SafetyViolation> violations = new ArrayList<>();
-        SafetyJudge judge = new SafetyJudge(SafetyJudge.USUAL_ENTRIES, true, violations::add);
+        SafetyChecker judge = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, true, violations::add);
         new RaftModel(seed, mutation, judge::saw).run(messages);
         assertThat(judge.report().messages()).isPositive();
         if (mutation == Mutation.NONE) {
@@ -37,7 +37,7 @@ class ModelHistoryTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void shouldFindTheViolationWhenMembersMakeAMistake(Mutation mutation) {
+    void shouldFindTheViolationWhenMembersMakeAnError(Mutation mutation) {
         assertThat(judge(SEED, mutation, MESSAGES))
                 .as(Seed.howToRepeat(SEED))
                 .extracting(SafetyViolation::property)

@@ -306,13 +306,13 @@ final class ModelMember {
 
     private void append(Message append) {
         follow();
-        Message.Builder answer = message(MessageType.MsgAppResp, append.getFrom());
+        Message.Builder response = message(MessageType.MsgAppResp, append.getFrom());
         if (append.getIndex() < commit) {
-            send(answer.setIndex(commit));
+            send(response.setIndex(commit));
             return;
         }
         if (!log.has(append.getIndex(), append.getLogTerm())) {
-            send(answer.setIndex(append.getIndex()).setReject(true).setRejectHint(log.last()));
+            send(response.setIndex(append.getIndex()).setReject(true).setRejectHint(log.last()));
             return;
         }
         for (Entry entry : append.getEntriesList()) {
@@ -325,7 +325,7 @@ final class ModelMember {
         }
         long last = append.getIndex() + append.getEntriesCount();
         commit = Math.max(commit, Math.min(append.getCommit(), last));
-        send(answer.setIndex(last));
+        send(response.setIndex(last));
     }
 
     private void restore(Message message) {
@@ -341,20 +341,20 @@ final class ModelMember {
         send(message(MessageType.MsgAppResp, message.getFrom()).setIndex(commit));
     }
 
-    private void progress(Message answer) {
+    private void progress(Message response) {
         if (role != Role.LEADER) {
             return;
         }
-        long from = answer.getFrom();
+        long from = response.getFrom();
         long matched = match.getOrDefault(from, 0L);
-        if (answer.getReject()) {
-            if (answer.getIndex() > matched) {
-                next.put(from, Math.max(matched + 1, Math.min(answer.getIndex(), answer.getRejectHint() + 1)));
+        if (response.getReject()) {
+            if (response.getIndex() > matched) {
+                next.put(from, Math.max(matched + 1, Math.min(response.getIndex(), response.getRejectHint() + 1)));
                 replicate(from);
             }
-        } else if (answer.getIndex() > matched) {
-            match.put(from, answer.getIndex());
-            next.merge(from, answer.getIndex() + 1, Math::max);
+        } else if (response.getIndex() > matched) {
+            match.put(from, response.getIndex());
+            next.merge(from, response.getIndex() + 1, Math::max);
             advanceCommit();
         }
     }

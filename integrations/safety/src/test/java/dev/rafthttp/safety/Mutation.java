@@ -1,6 +1,6 @@
 package dev.rafthttp.safety;
 
-/** A mistake that the members of a {@link RaftModel} make, and what it violates first of all. */
+/** An error that the members of a {@link RaftModel} make, and what it violates first of all. */
 enum Mutation {
     NONE(null),
     /** A member grants every vote, also after it has voted for another candidate. */

@@ -19,7 +19,7 @@ final class RaftModel {
     private static final int MEMBERS = 5;
     private static final long TICK_MILLIS = 100;
 
-    /** Less than what the judge assumes. */
+    /** Less than what the checker assumes. */
     private static final int MAX_LATENESS_MILLIS = 9_000;
 
     private record Event(long timeMillis, long number, Runnable action) {}
@@ -50,7 +50,7 @@ final class RaftModel {
         disturb();
     }
 
-    /** Runs until the observer has seen so many messages, or for an hour: after a mistake the members may have no leader any more. */
+    /** Runs until the observer has seen so many messages, or for an hour: after an error the members may have no leader any more. */
     void run(long messages) {
         long endMillis = nowMillis + 3_600_000;
         while (observed < messages && nowMillis < endMillis) {
@@ -126,7 +126,7 @@ final class RaftModel {
         return below(number) == 0;
     }
 
-    boolean has(Mutation mistake) {
-        return mutation == mistake;
+    boolean has(Mutation error) {
+        return mutation == error;
     }
 }

@@ -13,9 +13,9 @@ import org.eclipse.jetty.util.component.LifeCycle;
  */
 public class AnyHostClient extends HttpClient {
     /** A host that Jetty accepts. No request goes there. */
-    private static final String STAND_IN = "host.invalid";
+    private static final String PROXY = "host.invalid";
 
-    /** Of an answer, as of a request. By default Jetty collects a head until the heap is full. */
+    /** Of a response, as of a request. By default Jetty collects a head until the heap is full. */
     private static final int MAX_HEAD_BYTES = 8 << 10;
 
     /** Makes a client over Jetty's default transport, with or without TLS. */
@@ -35,7 +35,7 @@ public class AnyHostClient extends HttpClient {
         String text = url.toString();
         int start = url.getScheme().length() + "://".length();
         URI asJettyTakesIt = URI.create(text.substring(0, start)
-                + STAND_IN
+                + PROXY
                 + text.substring(start + url.getRawAuthority().length()));
         Request request = super.newRequest(asJettyTakesIt).host(host.name());
         return request.port(host.port() < 0 ? request.getPort() : host.port());

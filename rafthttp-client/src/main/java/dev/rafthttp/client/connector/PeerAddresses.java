@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Finds a peer's addresses. An IP literal needs no lookup and resolves on the calling thread. Lookups of names run on
  * the pool, because the JDK blocks; at most one per name at a time. Any thread.
  *
- * <p>A cluster must not come apart because of its name server. A name that has had an answer therefore keeps its last
+ * <p>A cluster must not come apart because of its name server. A name that has had a response therefore keeps its last
  * addresses until the name server says that the name does not exist. A dial uses them while the name server is silent
  * or fails.
  *
@@ -146,7 +146,7 @@ public final class PeerAddresses implements SocketAddressResolver {
                     executor.execute(this::lookUp);
                 }
             } catch (RuntimeException | Error e) {
-                // The pool has stopped, or there is no memory. Without an answer, nobody would look the name up again.
+                // The pool has stopped, or there is no memory. Without a response, nobody would look the name up again.
                 answered(List.of(), e);
             }
         }
@@ -201,7 +201,7 @@ public final class PeerAddresses implements SocketAddressResolver {
             }
             if (last.isEmpty()) {
                 dial.promise.failed(new TimeoutException(
-                        "no answer about " + host + " from the name server within " + patience.toMillis() + " ms"));
+                        "no response about " + host + " from the name server within " + patience.toMillis() + " ms"));
             } else {
                 dial.succeed(last);
             }

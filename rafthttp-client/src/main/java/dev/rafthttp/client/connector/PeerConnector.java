@@ -137,7 +137,7 @@ final class PeerConnector extends ClientConnector {
         if (tls.getBytesOut() == 0) {
             EndPoint endPoint = tls.getSslEndPoint();
             try {
-                // Writes nothing of its own. The answer is read as that to a request is.
+                // Writes nothing of its own. The response is read as that to a request is.
                 endPoint.flush(BufferUtil.EMPTY_BUFFER);
             } catch (IOException e) {
                 endPoint.close(e);

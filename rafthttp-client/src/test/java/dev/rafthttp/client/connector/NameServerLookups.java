@@ -18,7 +18,7 @@ import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 /**
  * Looks one name up while its name server, a script of this process, answers in one way after the other, and prints
  * what a dial then gets. Runs in a process of its own, where {@code /etc/resolv.conf} names loopback: see {@link
- * NameServerTest}.
+ * NameServerIT}.
  */
 final class NameServerLookups {
     private static final int PORT = 53;
@@ -77,8 +77,8 @@ final class NameServerLookups {
             while (true) {
                 DatagramPacket query = new DatagramPacket(bytes, bytes.length);
                 socket.receive(query);
-                byte[] answer = answer(ByteBuffer.wrap(bytes, 0, query.getLength()));
-                socket.send(new DatagramPacket(answer, answer.length, query.getSocketAddress()));
+                byte[] response = respond(ByteBuffer.wrap(bytes, 0, query.getLength()));
+                socket.send(new DatagramPacket(response, response.length, query.getSocketAddress()));
             }
         } catch (IOException closed) {
             // The script has closed the socket.
@@ -86,7 +86,7 @@ final class NameServerLookups {
     }
 
     /** To a query with one question: its address, if the code is 0 and that is asked for. */
-    private static byte[] answer(ByteBuffer query) {
+    private static byte[] respond(ByteBuffer query) {
         short id = query.getShort(0);
         int end = 12;
         while (query.get(end) != 0) {
@@ -96,15 +96,15 @@ final class NameServerLookups {
         byte[] question = new byte[end + 5 - 12];
         query.get(12, question);
         boolean hasAddress = code == 0 && type == 1;
-        ByteBuffer answer = ByteBuffer.allocate(512);
-        answer.putShort(id).putShort((short) (0x8180 | code)).putShort((short) 1);
-        answer.putShort((short) (hasAddress ? 1 : 0)).putShort((short) 0).putShort((short) 0);
-        answer.put(question);
+        ByteBuffer response = ByteBuffer.allocate(512);
+        response.putShort(id).putShort((short) (0x8180 | code)).putShort((short) 1);
+        response.putShort((short) (hasAddress ? 1 : 0)).putShort((short) 0).putShort((short) 0);
+        response.put(question);
         if (hasAddress) {
-            answer.put(RECORD_HEAD).put(ADDRESS);
+            response.put(RECORD_HEAD).put(ADDRESS);
         }
-        byte[] whole = new byte[answer.position()];
-        answer.flip().get(whole);
+        byte[] whole = new byte[response.position()];
+        response.flip().get(whole);
         return whole;
     }
 }

@@ -68,10 +68,10 @@ class PeerAddressesTest {
     void shouldFindTheAddressAndAskAgainForTheNextDial() {
         records.put("etcd-0", "10.0.0.1");
         Dial before = dial("etcd-0");
-        answer();
+        response();
         records.put("etcd-0", "10.0.0.2");
         Dial after = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(before.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
         assertThat(after.found).containsExactly(new InetSocketAddress("10.0.0.2", 2380));
@@ -84,7 +84,7 @@ class PeerAddressesTest {
         Dial one = dial("etcd-0");
         Dial other = dial("etcd-0");
         assertThat(lookups).hasSize(1);
-        answer();
+        response();
 
         assertThat(one.found).isEqualTo(other.found).hasSize(1);
     }
@@ -93,7 +93,7 @@ class PeerAddressesTest {
     void shouldDoWithTheLastAddressWhenTheNameServerIsSilent() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        answer();
+        response();
         Dial dial = dial("etcd-0");
         time.pass(PeerAddresses.SILENCE.minusMillis(1));
         assertThat(dial.isDone()).isFalse();
@@ -104,15 +104,15 @@ class PeerAddressesTest {
     }
 
     @Test
-    void shouldTakeTheAnswerForTheNextDialWhenItCameTooLate() {
+    void shouldTakeTheResponseForTheNextDialWhenItCameTooLate() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        answer();
+        response();
         Dial first = dial("etcd-0");
         time.pass(PeerAddresses.SILENCE);
         records.put("etcd-0", "10.0.0.2");
         Dial second = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(lookups).isEmpty();
         assertThat(first.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
@@ -126,17 +126,17 @@ class PeerAddressesTest {
 
         assertThat(dial.failure)
                 .isInstanceOf(TimeoutException.class)
-                .hasMessage("no answer about etcd-0 from the name server within 1000 ms");
+                .hasMessage("no response about etcd-0 from the name server within 1000 ms");
     }
 
     @Test
     void shouldFailWhenTheNameServerSaysThatThereIsNoSuchName() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        answer();
+        response();
         failure = "etcd-0: Name or service not known";
         Dial dial = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage(failure);
     }
@@ -156,11 +156,11 @@ class PeerAddressesTest {
     void shouldDoWithTheLastAddressWhenTheNameServerFailsInAnotherWay(String words) {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        answer();
+        response();
         failure = words;
         for (int i = 0; i < 3; i++) {
             Dial dial = dial("etcd-0");
-            answer();
+            response();
 
             assertThat(dial.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
         }
@@ -171,10 +171,10 @@ class PeerAddressesTest {
     void shouldDoWithTheLastAddressWhenTheLookupThrows() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        answer();
+        response();
         records.put("etcd-0", "no address");
         Dial dial = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(dial.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
     }
@@ -189,7 +189,7 @@ class PeerAddressesTest {
         Dial before = dial("etcd-0");
         pool = lookups::add;
         Dial after = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(before.failure).isSameAs(noMemory);
         assertThat(after.found).containsExactly(new InetSocketAddress("10.0.0.1", 2380));
@@ -199,7 +199,7 @@ class PeerAddressesTest {
     void shouldFailWhenTheNameHasNeverHadAnAddress() {
         failure = "etcd-0: Temporary failure in name resolution";
         Dial dial = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage(failure);
     }
@@ -208,14 +208,14 @@ class PeerAddressesTest {
     void shouldForgetTheLastAddressWhenThereIsNoSuchNameAnyMore() {
         records.put("etcd-0", "10.0.0.1");
         dial("etcd-0");
-        answer();
+        response();
         failure = "etcd-0: Name or service not known";
         dial("etcd-0");
-        answer();
+        response();
         // What Java's cache says for a while.
         failure = "etcd-0";
         Dial dial = dial("etcd-0");
-        answer();
+        response();
 
         assertThat(dial.failure).isInstanceOf(UnknownHostException.class).hasMessage("etcd-0");
     }
@@ -232,7 +232,7 @@ class PeerAddressesTest {
     }
 
     /** Lets the lookup under way end. */
-    private void answer() {
+    private void response() {
         lookups.remove().run();
     }
 

@@ -37,7 +37,7 @@ public final class PeerConnectors implements AutoCloseable {
     /**
      * @param http the settings that only this owner needs; the others are set here
      * @param idleTimeout how long a connection may be silent
-     * @param access what members and strangers may take of all connectors together
+     * @param access what members and unauthenticated clients may take of all connectors together
      * @param tls at all connectors; empty: at none
      */
     public PeerConnectors(

@@ -25,14 +25,14 @@ import org.eclipse.jetty.util.thread.TryExecutor;
  * Jetty's connector with one acceptor and one selector, whose connections are {@link ReadyEndPoint}s. A few threads at a
  * time prepare new connections, read the heads of requests, and clean up after closed connections.
  *
- * <p>Jetty gives each of these tasks to the pool at once. If a stranger opens or loses a thousand connections together, or
+ * <p>Jetty gives each of these tasks to the pool at once. If an unauthenticated client opens or loses a thousand connections together, or
  * sends a byte on each, the selector starts up to 200 threads for them, and the messages of all members wait until it has
  * done so. {@link Visitors#before} gives the requests to the pool when their heads are complete.
  */
 public final class ReadyConnector extends ServerConnector {
     /**
      * How many connections may wait to be accepted. One more loses a second, until TCP tries again. Java's 50 are too few when
-     * a stranger opens many, or when all members of a large cluster dial at the same moment.
+     * an unauthenticated client opens many, or when all members of a large cluster dial at the same moment.
      */
     public static final int BACKLOG = 1024;
 

@@ -15,14 +15,14 @@ final class RequestRate {
     static final int IN_A_ROW = 1000;
 
     /**
-     * No request waits longer. Otherwise a stranger who gives up each connection at once could let all later requests from
+     * No request waits longer. Otherwise an unauthenticated client who gives up each connection at once could let all later requests from
      * its address wait for hours.
      */
     static final long MOST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * A body that no member sends counts as so many requests. To decode it may have taken a hundred times the work of a usual
-     * request, and nobody needs an answer to it soon.
+     * request, and nobody needs a response to it soon.
      */
     static final int UNUSABLE = IN_A_ROW / 10;
 

@@ -35,7 +35,7 @@ public final class ServerTls {
 
     /**
      * Puts TLS around a connector's protocol. There is only one, so ALPN is not used. Clients that offer several
-     * protocols by ALPN get no answer, and then speak HTTP/1.1.
+     * protocols by ALPN get no response, and then speak HTTP/1.1.
      *
      * @param connector not started yet
      */

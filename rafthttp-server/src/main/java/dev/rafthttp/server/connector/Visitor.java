@@ -13,7 +13,7 @@ final class Visitor {
     /** The IP address of the other end. */
     final String address;
 
-    /** The member that the connection belongs to; null: a stranger. Guarded by {@link Visitors}. */
+    /** The member that the connection belongs to; null: an unauthenticated client. Guarded by {@link Visitors}. */
     @Nullable Object member;
 
     /** Reads the requests; null before Jetty has opened it. */

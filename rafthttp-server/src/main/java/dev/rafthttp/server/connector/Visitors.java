@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The connections at a member's peer port: to whom each belongs, and which are closed when there are too many.
  *
- * <p>A connection is a stranger's until a peer has sent a request on it. If strangers have too many, the oldest is
+ * <p>A connection is an unauthenticated client's until a peer has sent a request on it. If unauthenticated clients have too many, the oldest is
  * closed. A member says who it is within a moment, and therefore always gets in, however many connections others hold
  * open; docs/adr/0020. Jetty's own limit would accept nobody until a connection is closed.
  *
@@ -75,10 +75,11 @@ public final class Visitors implements Connection.Listener {
 
     /** Why a connection was closed, or a request had to wait. */
     enum Reason {
-        TOO_MANY("there are too many connections of strangers, and it is the oldest"),
-        TOO_MANY_FROM_ADDRESS("there are too many connections of strangers from its address, and it is the oldest"),
+        TOO_MANY("there are too many connections of unauthenticated clients, and it is the oldest"),
+        TOO_MANY_FROM_ADDRESS(
+                "there are too many connections of unauthenticated clients from its address, and it is the oldest"),
         TOO_MANY_OF_MEMBER("its member has too many connections"),
-        SLOW_HEAD("the head of its request did not arrive in time"),
+        SLOW_HEADERS("the head of its request did not arrive in time"),
         TOO_FAST("its sender sends too many requests per second");
 
         private final String text;
@@ -251,7 +252,7 @@ public final class Visitors implements Connection.Listener {
         return waitNanos;
     }
 
-    /** The member that a connection belongs to, or the address of a stranger. */
+    /** The member that a connection belongs to, or the address of an unauthenticated client. */
     private synchronized Object senderAt(Visitor visitor) {
         return visitor.member == null ? visitor.address : visitor.member;
     }
@@ -259,7 +260,7 @@ public final class Visitors implements Connection.Listener {
     /**
      * The body of a request was none that a member sends: it was not decoded, or would have become too large. Its sender has
      * used up as much of its rate as with many requests. This holds for the sender's address too, because its next
-     * connection is a stranger's at first.
+     * connection is an unauthenticated client's at first.
      *
      * @return whether the sender has now sent more than its rate allows
      */
@@ -282,7 +283,7 @@ public final class Visitors implements Connection.Listener {
     /**
      * A peer has sent a request. Its connection is the member's from now on.
      *
-     * @param member the member's ID, or another user of the server that is not a stranger
+     * @param member the member's ID, or another user of the server that is not an unauthenticated client
      * @return false if the member uses all the connections that it may have. The request must then be refused
      */
     public static boolean isRoomFor(Object member, ConnectionMetaData connection) {
@@ -396,11 +397,11 @@ public final class Visitors implements Connection.Listener {
                     .toList();
             late.forEach(this::forget);
         }
-        late.forEach(each -> close(each, Reason.SLOW_HEAD));
+        late.forEach(each -> close(each, Reason.SLOW_HEADERS));
     }
 
     @Override
     public synchronized String toString() {
-        return all.size() + " connections, " + strangers.size() + " of strangers";
+        return all.size() + " connections, " + strangers.size() + " of unauthenticated clients";
     }
 }

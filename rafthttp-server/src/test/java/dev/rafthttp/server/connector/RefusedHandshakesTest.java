@@ -2,8 +2,8 @@ package dev.rafthttp.server.connector;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -72,7 +72,7 @@ class RequestRateTest {
     }
 
     /** Answers with 204, and does not handle a request for {@code /unknown}. */
-    private static final class Answers extends Handler.Abstract {
+    private static final class Responses extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             if (Request.getPathInContext(request).equals("/unknown")) {
@@ -93,7 +93,7 @@ class RequestRateTest {
         LocalConnector connector = new LocalConnector(server);
         visitors.addTo(connector);
         server.addConnector(connector);
-        server.setHandler(visitors.before(new Answers()));
+        server.setHandler(visitors.before(new Responses()));
         server.start();
         try {
             for (int i = 0; i < RequestRate.IN_A_ROW; i++) {

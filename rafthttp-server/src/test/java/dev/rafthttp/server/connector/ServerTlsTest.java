@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.runtime.TlsReloader;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import dev.rafthttp.tls.TlsProtocol;

@@ -20,7 +20,7 @@ class VisitorsTest {
     private static final MemberId A = new MemberId(0xa);
     private static final MemberId B = new MemberId(0xb);
 
-    /** Strangers may have 8 connections, 4 from one address. */
+    /** Unauthenticated clients may have 8 connections, 4 from one address. */
     private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0, 0);
 
     private final AtomicLong nanos = new AtomicLong();
@@ -143,7 +143,7 @@ class VisitorsTest {
 
         assertThat(silent.isOpen()).isFalse();
         assertThat(slow.isOpen()).isFalse();
-        assertThat(visitors.count(Reason.SLOW_HEAD)).isEqualTo(2);
+        assertThat(visitors.count(Reason.SLOW_HEADERS)).isEqualTo(2);
     }
 
     private void advance(int seconds) {

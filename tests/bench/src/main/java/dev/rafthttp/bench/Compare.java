@@ -1,6 +1,5 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.bench.compare.Comparison;
 import dev.rafthttp.bench.compare.Contender;
@@ -11,6 +10,7 @@ import dev.rafthttp.bench.compare.Target;
 import dev.rafthttp.bench.compare.WarmProgram;
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.testkit.Checkout;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;

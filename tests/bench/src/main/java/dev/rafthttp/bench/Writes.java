@@ -1,11 +1,11 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.writes.Sample;
 import dev.rafthttp.bench.writes.Store;
 import dev.rafthttp.bench.writes.StoreKind;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;

@@ -44,9 +44,9 @@ public final class Browser implements AutoCloseable {
     private final String session;
     private int asked;
 
-    /** Receives the answers and events of the browser, on the thread of the HTTP client. */
+    /** Receives the responses and events of the browser, on the thread of the HTTP client. */
     private static final class Connection implements WebSocket.Listener {
-        private final Map<Integer, CompletableFuture<JsonObject>> answers = new ConcurrentHashMap<>();
+        private final Map<Integer, CompletableFuture<JsonObject>> responses = new ConcurrentHashMap<>();
         private final Queue<URI> requests = new ConcurrentLinkedQueue<>();
         private final Queue<String> problems = new ConcurrentLinkedQueue<>();
         private final StringBuilder part = new StringBuilder();
@@ -64,7 +64,7 @@ public final class Browser implements AutoCloseable {
 
         private void take(JsonObject message) {
             if (message.has("id")) {
-                Objects.requireNonNull(answers.remove(message.get("id").getAsInt()))
+                Objects.requireNonNull(responses.remove(message.get("id").getAsInt()))
                         .complete(message);
                 return;
             }
@@ -132,11 +132,11 @@ public final class Browser implements AutoCloseable {
         if (!ofSession.isEmpty()) {
             request.addProperty("sessionId", ofSession);
         }
-        CompletableFuture<JsonObject> answer = new CompletableFuture<>();
-        connection.answers.put(asked, answer);
+        CompletableFuture<JsonObject> response = new CompletableFuture<>();
+        connection.responses.put(asked, response);
         socket.sendText(request.toString(), true).join();
         JsonObject message =
-                answer.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+                response.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
         if (!message.has("result")) {
             throw new AssertionError(method + " " + params + " → " + message);
         }

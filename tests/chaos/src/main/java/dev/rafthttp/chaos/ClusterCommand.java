@@ -85,7 +85,7 @@ final class ClusterCommand implements Callable<Integer> {
             scenarios.forEach(scenario -> out.println(scenario.label()));
             return ExitCode.OK;
         }
-        if (!Docker.answers()) {
+        if (!Docker.responses()) {
             out.println("rafthttp-cluster: docker does not answer: install it, and start dockerd");
             return ExitCode.SOFTWARE;
         }

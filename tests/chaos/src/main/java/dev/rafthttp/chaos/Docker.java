@@ -10,7 +10,7 @@ final class Docker {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /** Whether docker is installed and answers. */
-    static boolean answers() {
+    static boolean responses() {
         return Shell.isOnPath("docker") && Shell.succeeds(LIMIT, "docker", "info");
     }
 

@@ -31,7 +31,7 @@ final class Http {
         return send(HttpRequest.newBuilder(url).timeout(TIMEOUT));
     }
 
-    /** Gets an answer that may be long. */
+    /** Gets a response that may be long. */
     HttpResponse<String> getAll(URI url) throws IOException, InterruptedException {
         return send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT));
     }
@@ -40,12 +40,12 @@ final class Http {
         return send(HttpRequest.newBuilder(url).timeout(TIMEOUT).PUT(BodyPublishers.ofString(body)));
     }
 
-    /** Posts JSON, and returns the answer, which is also JSON. */
+    /** Posts JSON, and returns the response, which is also JSON. */
     JsonObject post(URI url, JsonObject body) throws IOException, InterruptedException {
         return json(send(HttpRequest.newBuilder(url).timeout(TIMEOUT).POST(BodyPublishers.ofString(body.toString()))));
     }
 
-    /** As {@link #post}, for an answer that may be long. */
+    /** As {@link #post}, for a response that may be long. */
     JsonObject postForAll(URI url, JsonObject body) throws IOException, InterruptedException {
         return json(
                 send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT).POST(BodyPublishers.ofString(body.toString()))));
@@ -56,24 +56,24 @@ final class Http {
     }
 
     /**
-     * An answer's body.
+     * A response's body.
      *
-     * @throws IOException if the answer is an error
+     * @throws IOException if the response is an error
      */
-    static JsonObject json(HttpResponse<String> answer) throws IOException {
-        return JsonParser.parseString(ok(answer).body()).getAsJsonObject();
+    static JsonObject json(HttpResponse<String> response) throws IOException {
+        return JsonParser.parseString(ok(response).body()).getAsJsonObject();
     }
 
     /**
-     * Returns the answer if it is not an error.
+     * Returns the response if it is not an error.
      *
      * @throws IOException if it is an error
      */
-    static HttpResponse<String> ok(HttpResponse<String> answer) throws IOException {
-        if (answer.statusCode() / 100 != 2) {
-            throw new IOException(answer.uri() + " answered " + answer.statusCode() + ": "
-                    + answer.body().strip());
+    static HttpResponse<String> ok(HttpResponse<String> response) throws IOException {
+        if (response.statusCode() / 100 != 2) {
+            throw new IOException(response.uri() + " answered " + response.statusCode() + ": "
+                    + response.body().strip());
         }
-        return answer;
+        return response;
     }
 }

@@ -22,10 +22,10 @@ record KvNodeStore(Http http, URI url) implements Store {
 
     @Override
     public Optional<String> get(String key) throws IOException, InterruptedException {
-        HttpResponse<String> answer = http.get(url.resolve("/kv/" + key));
-        return answer.statusCode() == NOT_FOUND
+        HttpResponse<String> response = http.get(url.resolve("/kv/" + key));
+        return response.statusCode() == NOT_FOUND
                 ? Optional.empty()
-                : Optional.of(Http.ok(answer).body());
+                : Optional.of(Http.ok(response).body());
     }
 
     @Override

@@ -25,8 +25,8 @@ record RaftStore(Http http, URI url) implements Store {
     /** The store does not tell an empty value from none. */
     @Override
     public Optional<String> get(String key) throws IOException, InterruptedException {
-        HttpResponse<String> answer = Http.ok(http.get(url.resolve("/kv/" + key)));
-        return Optional.of(answer.body()).filter(value -> !value.isEmpty());
+        HttpResponse<String> response = Http.ok(http.get(url.resolve("/kv/" + key)));
+        return Optional.of(response.body()).filter(value -> !value.isEmpty());
     }
 
     @Override

@@ -9,7 +9,7 @@ interface Store {
     /**
      * Writes through this member, whichever member leads, and returns when the write has been acknowledged.
      *
-     * @throws IOException if the write was refused, or there was no answer; it may then have taken place
+     * @throws IOException if the write was refused, or there was no response; it may then have taken place
      */
     void put(String key, String value) throws IOException, InterruptedException;
 

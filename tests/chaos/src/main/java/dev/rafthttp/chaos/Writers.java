@@ -95,7 +95,7 @@ final class Writers implements AutoCloseable {
         return acknowledged.size();
     }
 
-    /** The number of writes that were refused, or got no answer in time. They may have taken place. */
+    /** The number of writes that were refused, or got no response in time. They may have taken place. */
     long refused() {
         return refused.get();
     }

@@ -1,8 +1,8 @@
 package dev.rafthttp.chaos;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

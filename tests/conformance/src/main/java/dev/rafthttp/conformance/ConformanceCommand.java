@@ -3,7 +3,7 @@ package dev.rafthttp.conformance;
 import dev.rafthttp.conformance.cases.Case;
 import dev.rafthttp.conformance.cases.Cases;
 import dev.rafthttp.conformance.member.Dialect;
-import dev.rafthttp.conformance.member.Scene;
+import dev.rafthttp.conformance.member.Fixture;
 import dev.rafthttp.conformance.member.Subject;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -98,7 +98,7 @@ final class ConformanceCommand implements Callable<Integer> {
         if (command.isEmpty()) {
             throw wrong("there is no command that starts an implementation: give one after --");
         }
-        Scene scene = scene();
+        Fixture scene = scene();
         Dialect spoken = dialect();
         Report done = keep == null
                 ? runInTemporaryFolder(cases, scene, spoken)
@@ -115,7 +115,7 @@ final class ConformanceCommand implements Callable<Integer> {
         return done.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    private Report runInTemporaryFolder(List<Case> cases, Scene scene, Dialect spoken)
+    private Report runInTemporaryFolder(List<Case> cases, Fixture scene, Dialect spoken)
             throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("rafthttp-conformance");
         try {
@@ -125,10 +125,10 @@ final class ConformanceCommand implements Callable<Integer> {
         }
     }
 
-    private Report run(List<Case> cases, Scene scene, Dialect spoken, Path folder)
+    private Report run(List<Case> cases, Fixture scene, Dialect spoken, Path folder)
             throws IOException, InterruptedException {
         try (Subject subject = new Subject(scene, spoken, folder, patience)) {
-            List<Result> results = new Kit(subject, patience > 1).run(cases, this::print);
+            List<Result> results = new Suite(subject, patience > 1).run(cases, this::print);
             String date = LocalDate.now(ZoneOffset.UTC).toString();
             return new Report(name.isEmpty() ? command.get(0) : name, dialect, date, results);
         }
@@ -149,9 +149,9 @@ final class ConformanceCommand implements Callable<Integer> {
         };
     }
 
-    private Scene scene() {
+    private Fixture scene() {
         try {
-            return new Scene(command);
+            return new Fixture(command);
         } catch (IllegalArgumentException unknownPlaceholder) {
             throw wrong(String.valueOf(unknownPlaceholder.getMessage()));
         }

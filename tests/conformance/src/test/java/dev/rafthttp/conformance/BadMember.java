@@ -13,7 +13,7 @@ final class BadMember {
     public static void main(String[] args) throws IOException {
         int port = Integer.parseInt(args[0]);
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
-        server.createContext("/", BadMember::answer);
+        server.createContext("/", BadMember::respond);
         server.createContext("/members", exchange -> {
             System.err.println("panic: asked for members");
             Runtime.getRuntime().halt(2);
@@ -21,7 +21,7 @@ final class BadMember {
         server.start();
     }
 
-    private static void answer(HttpExchange exchange) throws IOException {
+    private static void respond(HttpExchange exchange) throws IOException {
         exchange.getRequestBody().readAllBytes();
         exchange.sendResponseHeaders(200, 0);
         exchange.close();

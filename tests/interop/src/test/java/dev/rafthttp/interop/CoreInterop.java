@@ -7,11 +7,11 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
- * What real etcd members must go through unharmed with every wiring, also with TLS: large values, a snapshot, a member
+ * What real etcd members must go through unharmed with every topology, also with TLS: large values, a snapshot, a member
  * that comes and goes, and one that is killed.
  */
 abstract class CoreInterop extends LargeInterop {
-    CoreInterop(Wiring.Form form) {
+    CoreInterop(Topology.Form form) {
         super(form);
     }
 

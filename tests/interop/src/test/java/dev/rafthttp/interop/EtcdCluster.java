@@ -20,14 +20,14 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Real etcd members that form a cluster over a wiring, and what one asks such a cluster. */
+/** Real etcd members that form a cluster over a topology, and what one asks such a cluster. */
 final class EtcdCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     /** What members start with, unless they are told otherwise. */
     private final EtcdRelease release;
 
-    private final Wiring wiring;
+    private final Topology topology;
     private final Path folder;
     private final List<String> flags;
     private final Map<String, EtcdMember> members = new LinkedHashMap<>();
@@ -36,9 +36,9 @@ final class EtcdCluster implements AutoCloseable {
 
     private final Map<String, Client> clients = new LinkedHashMap<>();
 
-    private EtcdCluster(EtcdRelease release, Wiring wiring, Path folder, List<String> flags) {
+    private EtcdCluster(EtcdRelease release, Topology topology, Path folder, List<String> flags) {
         this.release = release;
-        this.wiring = wiring;
+        this.topology = topology;
         this.folder = folder;
         this.flags = List.copyOf(flags);
     }
@@ -49,13 +49,13 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /** Starts three members, a, b and c, and waits until they are healthy. */
-    static EtcdCluster start(EtcdRelease release, Wiring.Form form, Path folder, String... flags) {
+    static EtcdCluster start(EtcdRelease release, Topology.Form form, Path folder, String... flags) {
         return start(release, form, "interop", folder, (member, data, bootstrap) -> {}, flags);
     }
 
     static EtcdCluster start(
             EtcdRelease release,
-            Wiring.Form form,
+            Topology.Form form,
             String token,
             Path folder,
             Preparation preparation,
@@ -73,10 +73,10 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     private void bootstrap(String token, Preparation preparation) {
-        List<MemberUrls> all = List.of(wiring.place("a"), wiring.place("b"), wiring.place("c"));
+        List<MemberUrls> all = List.of(topology.place("a"), topology.place("b"), topology.place("c"));
         List<String> bootstrap = List.of(
-                "--initial-cluster=" + MemberUrls.named(all, MemberUrls::front), "--initial-cluster-token=" + token);
-        wiring.start(all);
+                "--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), "--initial-cluster-token=" + token);
+        topology.start(all);
         // A restore takes seconds per member.
         all.parallelStream()
                 .forEach(urls -> preparation.prepare(urls, home(urls.name()).resolve("data"), bootstrap));
@@ -87,12 +87,12 @@ final class EtcdCluster implements AutoCloseable {
 
     private List<String> flagsOf(MemberUrls member) {
         List<String> all = new ArrayList<>(flags);
-        all.addAll(wiring.options(member));
+        all.addAll(topology.options(member));
         return all;
     }
 
-    Wiring wiring() {
-        return wiring;
+    Topology topology() {
+        return topology;
     }
 
     List<EtcdMember> members() {
@@ -173,7 +173,7 @@ final class EtcdCluster implements AutoCloseable {
 
     /** How many streams the relays, if there are any, have cut because nothing came for a while. */
     long silentStreams() {
-        return wiring.relays().stream().mapToLong(Relay::silentStreams).sum();
+        return topology.relays().stream().mapToLong(Relay::silentStreams).sum();
     }
 
     List<EtcdMember> followers() {
@@ -235,7 +235,7 @@ final class EtcdCluster implements AutoCloseable {
      */
     private void awaitStreams() {
         polling("all streams through the relays, whose logs are in " + folder)
-                .untilAsserted(() -> assertThat(wiring.relays())
+                .untilAsserted(() -> assertThat(topology.relays())
                         .allSatisfy(relay -> assertThat(relay.detachedStreams()).isEmpty()));
     }
 
@@ -271,17 +271,17 @@ final class EtcdCluster implements AutoCloseable {
 
     /** Adds a learner to the running cluster and starts it. */
     EtcdMember addLearner(String name) {
-        MemberUrls urls = wiring.place(name);
+        MemberUrls urls = topology.place(name);
         // etcd changes members only when all have been connected for five seconds.
         JsonObject added = polling("addition of member " + name)
                 .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
                 .until(
-                        () -> etcdctl().json("member", "add", name, "--learner", "--peer-urls=" + urls.front()),
+                        () -> etcdctl().json("member", "add", name, "--learner", "--peer-urls=" + urls.frontend()),
                         e -> true)
                 .getAsJsonObject()
                 .getAsJsonObject("member");
         String id = hex(added.get("ID"));
-        wiring.add(urls, id, clusterId());
+        topology.add(urls, id, clusterId());
         // It asks any of them for the members, and gives up if it is not among them.
         polling("news of member " + name + " at all others")
                 .until(() ->
@@ -290,7 +290,7 @@ final class EtcdCluster implements AutoCloseable {
                 new ArrayList<>(members().stream().map(EtcdMember::urls).toList());
         all.add(urls);
         List<String> bootstrap = List.of(
-                "--initial-cluster=" + MemberUrls.named(all, MemberUrls::front), "--initial-cluster-state=existing");
+                "--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), "--initial-cluster-state=existing");
         EtcdMember member = new EtcdMember(release, urls, home(name), bootstrap, flagsOf(urls));
         members.put(name, member);
         return member;
@@ -322,18 +322,18 @@ final class EtcdCluster implements AutoCloseable {
         polling("removal of member " + member.name())
                 .untilAsserted(() -> assertThatCode(() -> etcdctl().run("member", "remove", id))
                         .doesNotThrowAnyException());
-        wiring.remove(member.urls(), id);
+        topology.remove(member.urls(), id);
     }
 
     /** Gives a member another peer URL, and starts it there, so that all have to dial it anew. */
     void move(EtcdMember member) {
         String id = idOf(member);
-        MemberUrls moved = wiring.move(member.urls());
+        MemberUrls moved = topology.move(member.urls());
         polling("the new peer URL of member " + member.name())
                 .untilAsserted(() -> assertThatCode(
-                                () -> etcdctl().run("member", "update", id, "--peer-urls=" + moved.front()))
+                                () -> etcdctl().run("member", "update", id, "--peer-urls=" + moved.frontend()))
                         .doesNotThrowAnyException());
-        wiring.update(moved, id);
+        topology.update(moved, id);
         member.process().kill();
         member.restartAt(moved);
     }
@@ -359,7 +359,7 @@ final class EtcdCluster implements AutoCloseable {
         List<AutoCloseable> all = new ArrayList<>(clients.values());
         all.addAll(members.values());
         all.addAll(removed);
-        all.add(wiring);
+        all.add(topology);
         Closing.all(all);
     }
 

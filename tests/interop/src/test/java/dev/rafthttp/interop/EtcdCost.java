@@ -13,9 +13,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * What a relay costs an etcd cluster: {@code bin/rafthttp-bench etcd [ROUNDS [SECONDS [WARM_UP [WIRING]...]]]}. There is a
- * cluster for each wiring. All of them run from the first round to the last, and are written to in turn, so that they meet the
- * same machine. Medians are compared with those of the first wiring.
+ * What a relay costs an etcd cluster: {@code bin/rafthttp-bench etcd [ROUNDS [SECONDS [WARM_UP [TOPOLOGY]...]]]}. There is a
+ * cluster for each topology. All of them run from the first round to the last, and are written to in turn, so that they meet the
+ * same machine. Medians are compared with those of the first topology.
  */
 final class EtcdCost {
     private static final int DEFAULT_ROUNDS = 3;
@@ -24,14 +24,14 @@ final class EtcdCost {
     /** On cores that etcd keeps busy, the relay's compiler needs most of a minute. */
     private static final int DEFAULT_WARM_UP_SECONDS = 60;
 
-    private static final List<Wiring.Form> FORMS =
-            List.of(Wiring.Form.DIRECT, Wiring.Form.PLAIN_RELAY, Wiring.Form.ONE_RELAY, Wiring.Form.RELAY_EACH);
+    private static final List<Topology.Form> FORMS =
+            List.of(Topology.Form.DIRECT, Topology.Form.PLAIN_RELAY, Topology.Form.ONE_RELAY, Topology.Form.RELAY_EACH);
 
     private final EtcdRelease release = EtcdRelease.forTests();
     private final int seconds;
     private final PrintStream out;
-    private final Map<Wiring.Form, EtcdCluster> clusters = new LinkedHashMap<>();
-    private final Map<Wiring.Form, List<PutRate>> measured = new EnumMap<>(Wiring.Form.class);
+    private final Map<Topology.Form, EtcdCluster> clusters = new LinkedHashMap<>();
+    private final Map<Topology.Form, List<PutRate>> measured = new EnumMap<>(Topology.Form.class);
 
     private EtcdCost(int seconds, PrintStream out) {
         this.seconds = seconds;
@@ -42,13 +42,13 @@ final class EtcdCost {
         int rounds = args.length > 0 ? Integer.parseInt(args[0]) : DEFAULT_ROUNDS;
         int seconds = args.length > 1 ? Integer.parseInt(args[1]) : DEFAULT_SECONDS;
         int warmUpSeconds = args.length > 2 ? Integer.parseInt(args[2]) : DEFAULT_WARM_UP_SECONDS;
-        List<Wiring.Form> forms = args.length > 3
-                ? Stream.of(args).skip(3).map(Wiring.Form::valueOf).toList()
+        List<Topology.Form> forms = args.length > 3
+                ? Stream.of(args).skip(3).map(Topology.Form::valueOf).toList()
                 : FORMS;
         Path folder = Files.createTempDirectory("rafthttp-bench-etcd");
         EtcdCost cost = new EtcdCost(seconds, System.out);
         try {
-            for (Wiring.Form form : forms) {
+            for (Topology.Form form : forms) {
                 cost.start(form, folder, warmUpSeconds);
             }
             for (int round = 0; round < rounds; round++) {
@@ -62,8 +62,8 @@ final class EtcdCost {
         System.exit(0);
     }
 
-    private void start(Wiring.Form form, Path folder, int warmUpSeconds) throws IOException {
-        String unavailable = form == Wiring.Form.RELAY_EACH ? Namespaces.unavailable() : "";
+    private void start(Topology.Form form, Path folder, int warmUpSeconds) throws IOException {
+        String unavailable = form == Topology.Form.RELAY_EACH ? Namespaces.unavailable() : "";
         if (!unavailable.isEmpty()) {
             out.printf("%-11s  skipped: %s%n", form, unavailable);
             return;
@@ -71,7 +71,7 @@ final class EtcdCost {
         EtcdCluster cluster = EtcdCluster.start(release, form, Files.createDirectory(folder.resolve(form.name())));
         clusters.put(form, cluster);
         PutRate.measure(cluster, warmUpSeconds);
-        if (form == Wiring.Form.ONE_RELAY) {
+        if (form == Topology.Form.ONE_RELAY) {
             out.printf("%-11s  %s%n", form, checkPerformance(cluster));
         }
     }
@@ -95,7 +95,7 @@ final class EtcdCost {
     }
 
     private void summarize() {
-        Wiring.Form first = clusters.keySet().iterator().next();
+        Topology.Form first = clusters.keySet().iterator().next();
         out.printf("%nmedians: puts/s, p50 and p99 in ms, and how they compare with %s%n", first);
         measured.forEach((form, rates) -> out.printf(
                 "%-11s  %,9.0f  %7.2f  %7.2f   %5.1f %%  %5.2f x  %5.2f x%n",
@@ -108,11 +108,11 @@ final class EtcdCost {
                 ratio(form, first, PutRate::p99Millis)));
     }
 
-    private double ratio(Wiring.Form form, Wiring.Form first, ToDoubleFunction<PutRate> value) {
+    private double ratio(Topology.Form form, Topology.Form first, ToDoubleFunction<PutRate> value) {
         return median(form, value) / median(first, value);
     }
 
-    private double median(Wiring.Form form, ToDoubleFunction<PutRate> value) {
+    private double median(Topology.Form form, ToDoubleFunction<PutRate> value) {
         double[] sorted =
                 measured.get(form).stream().mapToDouble(value).sorted().toArray();
         return sorted[sorted.length / 2];

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** All that real etcd members must go through unharmed, the same with every wiring that has no TLS. */
+/** All that real etcd members must go through unharmed, the same with every topology that has no TLS. */
 abstract class EtcdInterop extends CoreInterop {
-    EtcdInterop(Wiring.Form form) {
+    EtcdInterop(Topology.Form form) {
         super(form);
     }
 
@@ -67,7 +67,7 @@ abstract class EtcdInterop extends CoreInterop {
 
         cluster.awaitHealthy();
         assertThat(cluster.advertised(moving))
-                .isEqualTo(Set.of(moving.urls().front().toString()));
+                .isEqualTo(Set.of(moving.urls().frontend().toString()));
         Load.put(cluster, List.of(moving), ledger, "moved", 200, 64);
     }
 
@@ -84,7 +84,7 @@ abstract class EtcdInterop extends CoreInterop {
                     saved.toString(),
                     "--name=" + member.name(),
                     "--data-dir=" + data,
-                    "--initial-advertise-peer-urls=" + member.front()));
+                    "--initial-advertise-peer-urls=" + member.frontend()));
             command.addAll(bootstrap);
             Commands.run(PATIENCE, command);
         };

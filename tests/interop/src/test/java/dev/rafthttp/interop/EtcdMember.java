@@ -79,7 +79,7 @@ final class EtcdMember implements AutoCloseable {
                 "--logger=zap",
                 "--log-outputs=" + log(),
                 "--listen-peer-urls=" + urls.real(),
-                "--initial-advertise-peer-urls=" + urls.front(),
+                "--initial-advertise-peer-urls=" + urls.frontend(),
                 "--listen-client-urls=" + urls.client(),
                 "--advertise-client-urls=" + urls.client()));
         command.addAll(flags);

@@ -1,8 +1,8 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.rafthttp.testkit.Checkout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

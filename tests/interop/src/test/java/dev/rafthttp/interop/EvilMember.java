@@ -60,14 +60,14 @@ final class EvilMember implements AutoCloseable {
             try {
                 Socket connection = server.accept();
                 connections.add(connection);
-                start(() -> answer(connection));
+                start(() -> respond(connection));
             } catch (IOException closed) {
                 return;
             }
         }
     }
 
-    private void answer(Socket connection) {
+    private void respond(Socket connection) {
         try {
             BufferedReader in =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));

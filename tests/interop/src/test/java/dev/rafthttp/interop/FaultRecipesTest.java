@@ -32,8 +32,8 @@ class FaultRecipesTest {
     @BeforeAll
     void startCluster(@TempDir(factory = MemoryFolder.class) Path folder) {
         release = EtcdRelease.forTests();
-        cluster = EtcdCluster.start(release, Wiring.Form.ONE_RELAY_WITH_FAULTS, folder);
-        relay = cluster.wiring().relays().get(0);
+        cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY_WITH_FAULTS, folder);
+        relay = cluster.topology().relays().get(0);
     }
 
     @AfterAll

@@ -43,10 +43,10 @@ final class History implements AutoCloseable {
     private final List<Future<?>> clients = new ArrayList<>();
 
     /**
-     * An operation as its client saw it. The judge reads these names.
+     * An operation as its client saw it. The checker reads these names.
      *
      * @param value what was written or read; empty if there was none
-     * @param unknown whether the client got no answer
+     * @param unknown whether the client got no response
      */
     private record Operation(
             int client, String key, boolean put, String value, long begin, long end, boolean unknown) {}
@@ -93,7 +93,7 @@ final class History implements AutoCloseable {
                         .getKvs();
                 value = found.isEmpty() ? "" : found.get(0).getValue().toString(StandardCharsets.UTF_8);
             }
-        } catch (ExecutionException | TimeoutException noAnswer) {
+        } catch (ExecutionException | TimeoutException noResponse) {
             unknown = true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

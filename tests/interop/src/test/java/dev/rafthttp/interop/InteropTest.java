@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class InteropTest {
     static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    final Wiring.Form form;
+    final Topology.Form form;
     EtcdRelease release;
     Ledger ledger = new Ledger();
     EtcdCluster cluster;
@@ -57,7 +57,7 @@ abstract class InteropTest {
         }
     }
 
-    InteropTest(Wiring.Form form) {
+    InteropTest(Topology.Form form) {
         this.form = form;
     }
 

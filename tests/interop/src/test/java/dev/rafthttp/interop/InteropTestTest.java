@@ -23,7 +23,7 @@ class InteropTestTest {
         private static Path kept;
 
         Sabotaged() {
-            super(Wiring.Form.DIRECT);
+            super(Topology.Form.DIRECT);
         }
 
         @Test

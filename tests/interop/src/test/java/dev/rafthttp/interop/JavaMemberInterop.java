@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.interop.follower.FollowerMember;
 import dev.rafthttp.interop.follower.Founders;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;

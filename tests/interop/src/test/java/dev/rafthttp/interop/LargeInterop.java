@@ -23,7 +23,7 @@ abstract class LargeInterop extends InteropTest {
     private static final Pattern LATE_DIAL =
             Pattern.compile("did not (answer|accept) within|not opened again|(?i:timeout)");
 
-    LargeInterop(Wiring.Form form) {
+    LargeInterop(Topology.Form form) {
         super(form);
     }
 
@@ -70,7 +70,7 @@ abstract class LargeInterop extends InteropTest {
 
         try (Load load = Load.start(cluster, cluster.members(), ledger, "renewed")) {
             awaitPuts(load, 100);
-            cluster.wiring().certificates().renewThoseOfRelays();
+            cluster.topology().certificates().renewThoseOfRelays();
             await().atMost(PATIENCE).until(() -> loggedByRelays(ENDED_FOR_RENEWAL) >= streams);
             await("the writer and the reader of each stream to have a new one")
                     .atMost(PATIENCE)
@@ -87,7 +87,7 @@ abstract class LargeInterop extends InteropTest {
     }
 
     private long loggedByRelays(Pattern line) {
-        return cluster.wiring().relays().stream()
+        return cluster.topology().relays().stream()
                 .mapToLong(relay -> relay.logged(line))
                 .sum();
     }
@@ -103,7 +103,7 @@ abstract class LargeInterop extends InteropTest {
                     .isZero();
             assertThat(status.flows()).allSatisfy(LargeInterop::assertBalanced);
         });
-        assertThat(cluster.wiring().relays())
+        assertThat(cluster.topology().relays())
                 .filteredOn(relay -> relay.process().isAlive())
                 .extracting(Relay::safety)
                 .allSatisfy(safety -> {
@@ -126,7 +126,7 @@ abstract class LargeInterop extends InteropTest {
 
     /** Of the relays that run; empty if the members are wired directly. */
     final List<RelayStatus> relayStatuses() {
-        return cluster.wiring().relays().stream()
+        return cluster.topology().relays().stream()
                 .filter(relay -> relay.process().isAlive())
                 .map(relay -> RelayStatus.of(relay.status()))
                 .toList();

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Writers that put one key after the other through the members, and enter into the ledger what was acknowledged. */
 final class Load implements AutoCloseable {
-    /** A put that got no answer for so long, as from a member that was killed, is given up, and its key with it. */
+    /** A put that got no response for so long, as from a member that was killed, is given up, and its key with it. */
     private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(3);
 
     /** How long a put may take that has to be acknowledged: on a busy machine seconds. */

@@ -74,10 +74,12 @@ final class LogAudit {
     }
 
     private long lateRequests() {
-        return cluster.wiring().relays().stream().mapToLong(Relay::lateRequests).sum();
+        return cluster.topology().relays().stream()
+                .mapToLong(Relay::lateRequests)
+                .sum();
     }
 
     private String warningsOfRelays() {
-        return cluster.wiring().relays().stream().map(Relay::lastWarnings).collect(Collectors.joining("\n"));
+        return cluster.topology().relays().stream().map(Relay::lastWarnings).collect(Collectors.joining("\n"));
     }
 }

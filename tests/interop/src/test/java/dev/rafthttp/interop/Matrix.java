@@ -1,9 +1,9 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Checkout;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.reflect.TypeToken;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -86,7 +86,7 @@ final class Matrix {
         if (releases.size() < plan.versions().size()) {
             return "not all its versions are there; .ci/etcd install builds them";
         }
-        return plan.form() == Wiring.Form.RELAY_EACH
+        return plan.form() == Topology.Form.RELAY_EACH
                         && !Namespaces.unavailable().isEmpty()
                 ? Namespaces.unavailable()
                 : Porcupine.unavailable();

@@ -116,7 +116,7 @@ final class MatrixCell {
             ledger.assertKept(cluster.client(member));
         }
         step("all acknowledged puts are there, and the hashes of all members are equal");
-        assertThat(cluster.wiring().relays()).allSatisfy(relay -> {
+        assertThat(cluster.topology().relays()).allSatisfy(relay -> {
             assertThat(RelayStatus.of(relay.status()).undecodable())
                     .as("decode errors and corrupt streams")
                     .isZero();
@@ -157,7 +157,7 @@ final class MatrixCell {
             cluster.awaitHealthy();
             step("a follower is paused");
 
-            Relay relay = cluster.wiring().relays().get(0);
+            Relay relay = cluster.topology().relays().get(0);
             relay.process().kill();
             relay.restart();
             relay.awaitReady();
@@ -254,14 +254,14 @@ final class MatrixCell {
 
     private long read(EtcdMember member, boolean serializable) {
         try {
-            GetResponse answer = cluster.client(member)
+            GetResponse response = cluster.client(member)
                     .getKVClient()
                     .get(
                             ByteSequence.from("megabyte/00000000", StandardCharsets.UTF_8),
                             GetOption.builder().withSerializable(serializable).build())
                     .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            assertThat(answer.getKvs()).hasSize(1);
-            return answer.getHeader().getRevision();
+            assertThat(response.getKvs()).hasSize(1);
+            return response.getHeader().getRevision();
         } catch (Exception e) {
             throw new IllegalStateException("cannot read at member " + member.name(), e);
         }

@@ -9,8 +9,8 @@ import java.util.Locale;
  *
  * @param versions of etcd: one, two neighbours, or all; oldest first
  */
-record MatrixPlan(Kind kind, Wiring.Form form, List<String> versions) {
-    private static final List<Wiring.Form> FORMS = List.of(Wiring.Form.ONE_RELAY, Wiring.Form.RELAY_EACH);
+record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
+    private static final List<Topology.Form> FORMS = List.of(Topology.Form.ONE_RELAY, Topology.Form.RELAY_EACH);
 
     /** What happens in a cell. */
     enum Kind {
@@ -33,7 +33,7 @@ record MatrixPlan(Kind kind, Wiring.Form form, List<String> versions) {
     /** All cells for these versions, which are in order, oldest first. */
     static List<MatrixPlan> all(List<String> versions) {
         List<MatrixPlan> all = new ArrayList<>();
-        for (Wiring.Form form : FORMS) {
+        for (Topology.Form form : FORMS) {
             for (int i = 0; i < versions.size(); i++) {
                 if (i > 0) {
                     all.add(new MatrixPlan(Kind.FAULTS, form, versions.subList(i - 1, i + 1)));
@@ -54,7 +54,7 @@ record MatrixPlan(Kind kind, Wiring.Form form, List<String> versions) {
 
     /** Where the relays stand, as docs/relay.md calls it. */
     String place() {
-        return form == Wiring.Form.ONE_RELAY ? "alone" : "beside";
+        return form == Topology.Form.ONE_RELAY ? "alone" : "beside";
     }
 
     /** The versions for a reader. */

@@ -8,11 +8,11 @@ import java.util.stream.Collectors;
 /**
  * Where a member is.
  *
- * @param front the advertised peer URL, where the other members think it is
+ * @param frontend the advertised peer URL, where the other members think it is
  * @param real the peer URL it listens at; without a relay the same
  * @param client where its clients reach it
  */
-record MemberUrls(String name, Host host, URI front, URI real, URI client) {
+record MemberUrls(String name, Host host, URI frontend, URI real, URI client) {
     /** {@code NAME=URL,NAME=URL}, as etcd and the relay take it. */
     static String named(List<MemberUrls> members, Function<MemberUrls, URI> url) {
         return members.stream()
@@ -20,12 +20,12 @@ record MemberUrls(String name, Host host, URI front, URI real, URI client) {
                 .collect(Collectors.joining(","));
     }
 
-    /** The same member behind another front; it listens where it did. */
-    MemberUrls withFront(URI moved) {
+    /** The same member behind another frontend; it listens where it did. */
+    MemberUrls withFrontend(URI moved) {
         return new MemberUrls(name, host, moved, real, client);
     }
 
     MemberUrls withReal(URI moved) {
-        return new MemberUrls(name, host, front, moved, client);
+        return new MemberUrls(name, host, frontend, moved, client);
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
  */
 class OneRelayTlsEtcdTest extends LargeInterop {
     OneRelayTlsEtcdTest() {
-        super(Wiring.Form.ONE_RELAY_TLS);
+        super(Topology.Form.ONE_RELAY_TLS);
     }
 
     @Test

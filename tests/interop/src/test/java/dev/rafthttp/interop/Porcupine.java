@@ -1,9 +1,9 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.testkit.Checkout;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -17,7 +17,7 @@ final class Porcupine {
 
     /** Why it cannot be built here; empty if it can. */
     static String unavailable() {
-        return Commands.isOnPath("go") ? "" : "there is no go on the PATH, which builds the judge of histories";
+        return Commands.isOnPath("go") ? "" : "there is no go on the PATH, which builds the checker of histories";
     }
 
     /**

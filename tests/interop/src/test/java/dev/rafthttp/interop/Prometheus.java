@@ -1,11 +1,11 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
@@ -72,12 +72,12 @@ final class Prometheus implements AutoCloseable {
      * @throws IllegalArgumentException if Prometheus does not understand the expression
      */
     List<JsonObject> query(String expression) throws IOException, InterruptedException {
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
                 get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
-        if (answer.statusCode() != 200) {
-            throw new IllegalArgumentException(expression + ": " + answer.body());
+        if (response.statusCode() != 200) {
+            throw new IllegalArgumentException(expression + ": " + response.body());
         }
-        return JsonParser.parseString(answer.body())
+        return JsonParser.parseString(response.body())
                 .getAsJsonObject()
                 .getAsJsonObject("data")
                 .getAsJsonArray("result")

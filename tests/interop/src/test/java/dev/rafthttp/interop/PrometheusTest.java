@@ -1,7 +1,5 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Jvm;
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -9,7 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -95,14 +95,14 @@ class PrometheusTest {
 
     @Test
     void shouldAlarmWhenAPeerOfASidecarOrRelayStops() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(release, Wiring.Form.ONE_RELAY, folder.resolve("etcd"));
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, folder.resolve("etcd"));
                 ChildProcess a = sidecar("a", nodeA);
                 ChildProcess b = sidecar("b", nodeB)) {
-            URI relay = cluster.wiring().relays().get(0).node();
+            URI relay = cluster.topology().relays().get(0).node();
             EtcdMember stopping = cluster.followers().get(0);
             String stoppingId = cluster.idOf(stopping);
             try (Prometheus prometheus = new Prometheus(List.of(relay, nodeA, nodeB), folder.resolve("prometheus"))) {
-                // Three of the relay's stand-ins with two peers each, and two sidecars with one.
+                // Three of the relay's proxies with two peers each, and two sidecars with one.
                 await().atMost(PATIENCE)
                         .until(() -> prometheus
                                         .query("etcd_network_active_peers == 1")

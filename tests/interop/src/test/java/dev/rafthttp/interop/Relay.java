@@ -1,11 +1,11 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Jvm;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -22,7 +22,7 @@ final class Relay implements AutoCloseable {
     private static final Duration API_LIMIT = Duration.ofMinutes(1);
 
     private static final Pattern SILENCE = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
-    private static final Pattern LATE_REQUEST = Pattern.compile("no answer to .* is closed: .*(?i:timeout)");
+    private static final Pattern LATE_REQUEST = Pattern.compile("no response to .* is closed: .*(?i:timeout)");
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
@@ -77,10 +77,10 @@ final class Relay implements AutoCloseable {
      *
      * @param hop what the next hop is: target or uplink
      */
-    void putMember(String id, String name, URI front, String hop, URI nextHop) {
+    void putMember(String id, String name, URI frontend, String hop, URI nextHop) {
         JsonObject member = new JsonObject();
         member.addProperty("name", name);
-        member.addProperty("front", front.toString());
+        member.addProperty("frontend", frontend.toString());
         member.addProperty(hop, nextHop.toString());
         request("PUT", "/v1/members/" + id, member.toString());
     }
@@ -152,8 +152,8 @@ final class Relay implements AutoCloseable {
     /** Which streams of members it has nobody to give to, as {@code STAND-IN -> PEER LANE}. */
     List<String> detachedStreams() {
         List<String> detached = new ArrayList<>();
-        for (JsonElement standIn : status().getAsJsonArray("standIns")) {
-            JsonObject member = standIn.getAsJsonObject();
+        for (JsonElement proxy : status().getAsJsonArray("standIns")) {
+            JsonObject member = proxy.getAsJsonObject();
             for (JsonElement each : member.getAsJsonArray("peers")) {
                 JsonObject peer = each.getAsJsonObject();
                 for (String lane : List.of("msgapp", "message")) {
@@ -186,11 +186,11 @@ final class Relay implements AutoCloseable {
                 .formatted(method, path, node.getAuthority(), body.length(), body);
         List<String> all = new ArrayList<>(host.prefix());
         all.addAll(List.of("bash", "-c", script, node.getHost(), Integer.toString(node.getPort()), request));
-        String[] answer = Commands.run(API_LIMIT, all).split("\r\n\r\n", 2);
-        if (!answer[0].matches("(?s)HTTP/1\\.[01] 2\\d\\d .*")) {
+        String[] response = Commands.run(API_LIMIT, all).split("\r\n\r\n", 2);
+        if (!response[0].matches("(?s)HTTP/1\\.[01] 2\\d\\d .*")) {
             throw new IllegalStateException(method + " " + path + " " + body + " at " + node + " of " + host.name()
-                    + ": " + String.join(" ", answer));
+                    + ": " + String.join(" ", response));
         }
-        return answer[1];
+        return response[1];
     }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.BeforeAll;
 /** A relay beside each member. */
 class RelayEachEtcdTest extends RelayInterop {
     RelayEachEtcdTest() {
-        super(Wiring.Form.RELAY_EACH);
+        super(Topology.Form.RELAY_EACH);
     }
 
     @BeforeAll

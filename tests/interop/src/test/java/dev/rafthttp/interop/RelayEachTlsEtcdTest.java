@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
  */
 class RelayEachTlsEtcdTest extends CoreInterop {
     RelayEachTlsEtcdTest() {
-        super(Wiring.Form.RELAY_EACH_TLS);
+        super(Topology.Form.RELAY_EACH_TLS);
     }
 
     @BeforeAll

@@ -17,7 +17,7 @@ abstract class RelayInterop extends EtcdInterop {
     private Map<String, Long> droppedWhileForming;
     private long silentWhileForming;
 
-    RelayInterop(Wiring.Form form) {
+    RelayInterop(Topology.Form form) {
         super(form);
     }
 
@@ -50,7 +50,7 @@ abstract class RelayInterop extends EtcdInterop {
     @Order(100)
     void shouldLoseNothingWhenARelayIsKilledUnderLoad() {
         cluster.members().forEach(audit::breaks);
-        Relay relay = cluster.wiring().relays().get(0);
+        Relay relay = cluster.topology().relays().get(0);
         try (Load load = Load.start(cluster, cluster.members(), ledger, "relay-killed")) {
             awaitPuts(load, 500);
             relay.process().kill();

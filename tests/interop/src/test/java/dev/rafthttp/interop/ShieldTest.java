@@ -53,7 +53,7 @@ class ShieldTest {
 
     @Test
     void shouldEndEtcdWhenAMemberSendsAnAbsurdCountWithoutARelay() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(release, Wiring.Form.DIRECT, folder)) {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.DIRECT, folder)) {
             String id = clusterOf(cluster);
             EtcdMember evil = cluster.member("c");
             evil.process().kill();
@@ -69,7 +69,7 @@ class ShieldTest {
 
     @Test
     void shouldKeepEtcdAliveWhenAMemberSendsWhatEndsItThroughARelay() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(release, Wiring.Form.ONE_RELAY, folder)) {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, folder)) {
             String id = clusterOf(cluster);
             EtcdMember evil = cluster.member("c");
             MemberId from = MemberId.parse(cluster.idOf(evil));
@@ -101,7 +101,7 @@ class ShieldTest {
         try (EvilMember member = new EvilMember(evil.urls().real(), release.clusterVersion(), id, frame)) {
             await().atMost(PATIENCE)
                     .until(() -> member.served() > 0
-                            && cluster.wiring()
+                            && cluster.topology()
                                     .relays()
                                     .get(0)
                                     .status()
@@ -113,9 +113,9 @@ class ShieldTest {
 
     /** A snapshot that announces a message of 1 TiB, asked for in each way that etcd would understand. */
     private void assertSurviveAbsurdSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
-        URI front = cluster.member("a").urls().front();
+        URI frontend = cluster.member("a").urls().frontend();
         for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
-            try (Socket socket = new Socket(front.getHost(), front.getPort())) {
+            try (Socket socket = new Socket(frontend.getHost(), frontend.getPort())) {
                 String head = line + " HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\nX-Server-From: "
                         + from + "\r\nX-Server-Version: " + release.clusterVersion()
                         + "\r\nX-Etcd-Cluster-ID: " + id + "\r\n\r\n";

@@ -1,15 +1,15 @@
 package dev.rafthttp.interop;
 
-import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.interop.follower.SidecarFollower;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;

@@ -26,7 +26,8 @@ public final class ChildProcess implements AutoCloseable {
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
 
     static {
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> RUNNING.forEach(ChildProcess::killTree), "kill-children"));
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(() -> RUNNING.forEach(ChildProcess::killTree), "kill-children"));
     }
 
     private final Process process;
@@ -71,8 +72,9 @@ public final class ChildProcess implements AutoCloseable {
     /** Waits until {@code GET /healthz} of its API succeeds. Fails at once, with its output, if it ends before. */
     public ChildProcess awaitHealthy(URI api) {
         HttpClient client = HttpClient.newHttpClient();
-        HttpRequest health =
-                HttpRequest.newBuilder(api.resolve("/healthz")).timeout(PATIENCE).build();
+        HttpRequest health = HttpRequest.newBuilder(api.resolve("/healthz"))
+                .timeout(PATIENCE)
+                .build();
         await("/healthz of " + this)
                 .atMost(PATIENCE)
                 .ignoreExceptionsInstanceOf(IOException.class)

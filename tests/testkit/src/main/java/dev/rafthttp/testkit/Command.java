@@ -144,7 +144,8 @@ public final class Command {
     public String check() {
         Result result = run();
         if (result.status() != 0) {
-            throw new FailedException(this + " ended with status " + result.status() + "; it printed\n" + result.output());
+            throw new FailedException(
+                    this + " ended with status " + result.status() + "; it printed\n" + result.output());
         }
         return result.stdout();
     }

@@ -20,12 +20,12 @@ public final class Doing {
     }
 
     /** An implementation whose methods answer as told. Those with a body in the interface keep it. */
-    public static <T> T as(Class<T> type, Answer answer) {
+    public static <T> T as(Class<T> type, Answer response) {
         InvocationHandler handler = (proxy, method, given) -> {
             if (method.isDefault()) {
                 return InvocationHandler.invokeDefault(proxy, method, given);
             }
-            return answer.to(method.getName(), given == null ? new Object[0] : given);
+            return response.to(method.getName(), given == null ? new Object[0] : given);
         };
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }

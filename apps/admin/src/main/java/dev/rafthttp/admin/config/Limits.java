@@ -5,7 +5,7 @@ import dev.rafthttp.HeapLimits;
 import java.time.Duration;
 
 /**
- * Limits what messages, peers, strangers and users of the HTTP API may use in a process.
+ * Limits what messages, peers, unauthenticated clients and users of the HTTP API may use in a process.
  *
  * @param heap limits for the memory of messages
  * @param access limits for senders at the ports for peers

@@ -27,41 +27,45 @@ public final class Values {
     private Values() {}
 
     /** Reads {@code http://HOST:PORT}. */
-    public static Optional<URI> url(String option, @Nullable String text, Mistakes mistakes) {
-        return url(option, text, HttpUrl::parse, HttpUrl.EXPECTED, mistakes);
+    public static Optional<URI> url(String option, @Nullable String text, ValidationErrors errors) {
+        return url(option, text, HttpUrl::parse, HttpUrl.EXPECTED, errors);
     }
 
     /** Reads {@code http://HOST:PORT} or {@code https://HOST:PORT}. */
-    public static Optional<URI> peerUrl(String option, @Nullable String text, Mistakes mistakes) {
-        return url(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, mistakes);
+    public static Optional<URI> peerUrl(String option, @Nullable String text, ValidationErrors errors) {
+        return url(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, errors);
     }
 
     private static Optional<URI> url(
-            String option, @Nullable String text, Function<String, URI> value, String expected, Mistakes mistakes) {
+            String option,
+            @Nullable String text,
+            Function<String, URI> value,
+            String expected,
+            ValidationErrors errors) {
         if (text == null) {
             return Optional.empty();
         }
         try {
             return Optional.of(value.apply(text));
         } catch (IllegalArgumentException e) {
-            mistakes.add(option, text, expected, String.valueOf(e.getMessage()));
+            errors.add(option, text, expected, String.valueOf(e.getMessage()));
             return Optional.empty();
         }
     }
 
     /** Reads a cluster's ID. */
-    public static Optional<ClusterId> clusterId(String option, @Nullable String text, Mistakes mistakes) {
-        return parse(option, text, ClusterId::parse, ID, mistakes);
+    public static Optional<ClusterId> clusterId(String option, @Nullable String text, ValidationErrors errors) {
+        return parse(option, text, ClusterId::parse, ID, errors);
     }
 
     /** Reads a member's ID. */
-    public static Optional<MemberId> memberId(String option, @Nullable String text, Mistakes mistakes) {
-        return parse(option, text, MemberId::parse, ID, mistakes);
+    public static Optional<MemberId> memberId(String option, @Nullable String text, ValidationErrors errors) {
+        return parse(option, text, MemberId::parse, ID, errors);
     }
 
     /** Reads the path of a file or folder, which need not exist. */
-    public static Optional<Path> path(String option, @Nullable String text, String expected, Mistakes mistakes) {
-        return parse(option, text, Values::path, expected, mistakes);
+    public static Optional<Path> path(String option, @Nullable String text, String expected, ValidationErrors errors) {
+        return parse(option, text, Values::path, expected, errors);
     }
 
     private static Path path(String text) {
@@ -73,34 +77,34 @@ public final class Values {
     }
 
     /** Reads the CAs that a client of a sidecar's or relay's API trusts, or a sidecar that is a client of its node. */
-    public static Optional<TrustedCa> trustedCa(String option, @Nullable String text, Mistakes mistakes) {
+    public static Optional<TrustedCa> trustedCa(String option, @Nullable String text, ValidationErrors errors) {
         String expected = "a PEM file with the certificates of CAs";
-        return path(option, text, expected, mistakes).flatMap(file -> {
+        return path(option, text, expected, errors).flatMap(file -> {
             try {
                 return Optional.of(TrustedCa.read(file));
             } catch (IOException e) {
-                mistakes.add(option, file.toString(), expected + "; but " + e.getMessage());
+                errors.add(option, file.toString(), expected + "; but " + e.getMessage());
                 return Optional.empty();
             }
         });
     }
 
     /** Reads the token in a file. */
-    public static Optional<TokenFile> token(String option, @Nullable String text, Mistakes mistakes) {
+    public static Optional<TokenFile> token(String option, @Nullable String text, ValidationErrors errors) {
         String expected = "a file with a token";
-        return path(option, text, expected, mistakes).flatMap(file -> {
+        return path(option, text, expected, errors).flatMap(file -> {
             try {
                 return Optional.of(TokenFile.read(file));
             } catch (IOException e) {
-                mistakes.add(option, file.toString(), expected + ", not: " + e.getMessage());
+                errors.add(option, file.toString(), expected + ", not: " + e.getMessage());
                 return Optional.empty();
             }
         });
     }
 
     /** Reads {@code true} or {@code false}. */
-    public static Optional<Boolean> truth(String option, @Nullable String text, Mistakes mistakes) {
-        return parse(option, text, Values::truth, "true or false", mistakes);
+    public static Optional<Boolean> truth(String option, @Nullable String text, ValidationErrors errors) {
+        return parse(option, text, Values::truth, "true or false", errors);
     }
 
     private static boolean truth(String text) {
@@ -114,10 +118,10 @@ public final class Values {
     /**
      * Reads a whole number.
      *
-     * @param otherwise if the option is not given, or is a mistake
+     * @param otherwise if the option is not given, or is an error
      */
     public static int number(
-            String option, @Nullable String text, int least, int most, int otherwise, Mistakes mistakes) {
+            String option, @Nullable String text, int least, int most, int otherwise, ValidationErrors errors) {
         if (text == null) {
             return otherwise;
         }
@@ -127,13 +131,13 @@ public final class Values {
                 return number;
             }
         }
-        mistakes.add(option, text, "a number from " + least + " to " + most);
+        errors.add(option, text, "a number from " + least + " to " + most);
         return otherwise;
     }
 
     /** Reads a duration as etcd's options have it, from 1 ms to an hour. */
-    public static Optional<Duration> duration(String option, @Nullable String text, Mistakes mistakes) {
-        return parse(option, text, Values::duration, "a number with a unit, ms, s or m, from 1ms to 3600s", mistakes);
+    public static Optional<Duration> duration(String option, @Nullable String text, ValidationErrors errors) {
+        return parse(option, text, Values::duration, "a number with a unit, ms, s or m, from 1ms to 3600s", errors);
     }
 
     private static Duration duration(String text) {
@@ -160,14 +164,14 @@ public final class Values {
      * @param expected what a right value looks like
      */
     public static <T> Optional<T> parse(
-            String option, @Nullable String text, Function<String, T> value, String expected, Mistakes mistakes) {
+            String option, @Nullable String text, Function<String, T> value, String expected, ValidationErrors errors) {
         if (text == null) {
             return Optional.empty();
         }
         try {
             return Optional.of(value.apply(text));
         } catch (IllegalArgumentException e) {
-            mistakes.add(option, text, expected);
+            errors.add(option, text, expected);
             return Optional.empty();
         }
     }

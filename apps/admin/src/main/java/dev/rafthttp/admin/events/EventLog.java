@@ -78,7 +78,7 @@ public final class EventLog {
      */
     public record Page(long missed, List<Event> events, Position end) {}
 
-    /** The first event of every answer. */
+    /** The first event of every response. */
     private record Run(String run, Instant started, Optional<String> previousRun) {}
 
     /**
@@ -209,7 +209,7 @@ public final class EventLog {
     }
 
     /** The {@code Last-Event-ID} of a reader that has seen everything before a position. */
-    String id(Position at) {
+    public String id(Position at) {
         return run + "-" + at.number() + "-" + at.counted();
     }
 
@@ -220,7 +220,7 @@ public final class EventLog {
      *     that are kept of this run. If it is null, the reader gets only events from now on
      * @throws IllegalArgumentException if it is not an ID
      */
-    EventPages pages(@Nullable String lastId) {
+    public EventPages pages(@Nullable String lastId) {
         if (lastId == null) {
             return new EventPages(this, end(), Optional.empty());
         }

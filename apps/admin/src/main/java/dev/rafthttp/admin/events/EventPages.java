@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.events;
 
-import dev.rafthttp.admin.http.PagedAnswer;
+import dev.rafthttp.admin.http.PagedResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
@@ -8,7 +8,7 @@ import java.util.Optional;
  * Writes the events that one reader has not seen yet as server-sent events. The first event names the run. If there is
  * an announced event, it is the second. Belongs to the thread that writes the response.
  */
-final class EventPages implements PagedAnswer.Pages {
+public final class EventPages implements PagedResponse.Pages {
     private final EventLog log;
     private final Optional<String> previousRun;
     private EventLog.Position seen;

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.events;
 
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.PagedAnswer;
+import dev.rafthttp.admin.http.PagedResponse;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.eclipse.jetty.http.HttpStatus;
@@ -19,11 +19,11 @@ public final class EventsApi {
     private static final String LAST_EVENT_ID = "Last-Event-ID";
 
     private final EventLog log;
-    private final Set<PagedAnswer> readers = ConcurrentHashMap.newKeySet();
+    private final Set<PagedResponse> readers = ConcurrentHashMap.newKeySet();
 
     public EventsApi(EventLog log) {
         this.log = log;
-        log.listener(() -> readers.forEach(PagedAnswer::signal));
+        log.listener(() -> readers.forEach(PagedResponse::signal));
     }
 
     public void handle(Request request, Response response, Callback callback) {
@@ -40,7 +40,7 @@ public final class EventsApi {
         if (!Json.begins(request, response, callback, CONTENT_TYPE)) {
             return;
         }
-        PagedAnswer reader = new PagedAnswer(
+        PagedResponse reader = new PagedResponse(
                 request, response, callback, pages, request.getComponents().getExecutor(), readers::remove);
         readers.add(reader);
         reader.open();
@@ -48,6 +48,6 @@ public final class EventsApi {
 
     /** Ends all responses. */
     public void close() {
-        readers.forEach(PagedAnswer::end);
+        readers.forEach(PagedResponse::end);
     }
 }

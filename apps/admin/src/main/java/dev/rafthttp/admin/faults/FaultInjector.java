@@ -3,9 +3,9 @@ package dev.rafthttp.admin.faults;
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.json.MessageText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,7 @@ public final class FaultInjector implements AutoCloseable {
      *
      * @param plan as the body of {@code PUT /v1/faults}. Its seed is that of the new rules
      * @param names finds members by their names
-     * @throws IllegalArgumentException naming every mistake, with the value and what is expected
+     * @throws IllegalArgumentException naming every error, with the value and what is expected
      */
     public synchronized void add(JsonObject plan, Function<String, Optional<MemberId>> names) {
         active = active.with(FaultPlan.parse(plan, names));

@@ -3,10 +3,10 @@ package dev.rafthttp.admin.faults;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.admin.config.WrongOptionsException;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 record FaultPlan(long seed, List<FaultRule> rules) {
     static final FaultPlan NONE = new FaultPlan(0, List.of());
 
-    /** More rules would be a mistake, and each costs time for every message. */
+    /** More rules would be an error, and each costs time for every message. */
     private static final int MAX_RULES = 100;
 
     private static final Duration USUAL_DELAY = Duration.ofMillis(100);
@@ -43,42 +43,42 @@ record FaultPlan(long seed, List<FaultRule> rules) {
      * Reads a plan.
      *
      * @param names finds members by their names
-     * @throws IllegalArgumentException naming every mistake, with the value and what is expected
+     * @throws IllegalArgumentException naming every error, with the value and what is expected
      */
     static FaultPlan parse(JsonObject json, Function<String, Optional<MemberId>> names) {
-        Mistakes mistakes = new Mistakes();
-        checkFields("", json, Set.of("seed", "rules"), mistakes);
-        long seed = number("seed", json.get("seed"), Long.MIN_VALUE, 0, mistakes);
+        ValidationErrors errors = new ValidationErrors();
+        checkFields("", json, Set.of("seed", "rules"), errors);
+        long seed = number("seed", json.get("seed"), Long.MIN_VALUE, 0, errors);
         List<FaultRule> rules = new ArrayList<>();
         JsonElement list = json.get("rules");
         if (list == null || !list.isJsonArray() || list.getAsJsonArray().size() > MAX_RULES) {
-            mistakes.add("rules", String.valueOf(list), "a list of at most " + MAX_RULES + " rules");
+            errors.add("rules", String.valueOf(list), "a list of at most " + MAX_RULES + " rules");
         } else {
             for (int i = 0; i < list.getAsJsonArray().size(); i++) {
-                new RuleReader("rules[" + i + "].", list.getAsJsonArray().get(i), names, mistakes).read(rules);
+                new RuleReader("rules[" + i + "].", list.getAsJsonArray().get(i), names, errors).read(rules);
             }
         }
         try {
-            mistakes.throwIfAny();
-        } catch (WrongOptionsException e) {
+            errors.throwIfAny();
+        } catch (ValidationException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
         return new FaultPlan(seed, List.copyOf(rules));
     }
 
     /**
-     * Adds a mistake for each field that is not known.
+     * Adds an error for each field that is not known.
      *
-     * @param prefix stands before the names of the fields in the mistakes
+     * @param prefix stands before the names of the fields in the errors
      */
-    static void checkFields(String prefix, JsonObject object, Set<String> known, Mistakes mistakes) {
+    static void checkFields(String prefix, JsonObject object, Set<String> known, ValidationErrors errors) {
         Set<String> unknown = new TreeSet<>(object.keySet());
         unknown.removeAll(known);
-        unknown.forEach(field -> mistakes.unknown(prefix + field, "only " + String.join(", ", new TreeSet<>(known))));
+        unknown.forEach(field -> errors.unknown(prefix + field, "only " + String.join(", ", new TreeSet<>(known))));
     }
 
     private static long number(
-            String field, @Nullable JsonElement value, long least, long otherwise, Mistakes mistakes) {
+            String field, @Nullable JsonElement value, long least, long otherwise, ValidationErrors errors) {
         if (value == null) {
             return otherwise;
         }
@@ -90,7 +90,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         } catch (NumberFormatException notOne) {
             // Told below, as a number that is too small.
         }
-        mistakes.add(field, value.toString(), "a whole number" + (least > 0 ? " from " + least : ""));
+        errors.add(field, value.toString(), "a whole number" + (least > 0 ? " from " + least : ""));
         return otherwise;
     }
 
@@ -103,28 +103,32 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         private final String prefix;
         private final JsonElement element;
         private final Function<String, Optional<MemberId>> names;
-        private final Mistakes mistakes;
+        private final ValidationErrors errors;
 
-        RuleReader(String prefix, JsonElement element, Function<String, Optional<MemberId>> names, Mistakes mistakes) {
+        RuleReader(
+                String prefix,
+                JsonElement element,
+                Function<String, Optional<MemberId>> names,
+                ValidationErrors errors) {
             this.prefix = prefix;
             this.element = element;
             this.names = names;
-            this.mistakes = mistakes;
+            this.errors = errors;
         }
 
         void read(List<FaultRule> rules) {
             if (!element.isJsonObject()) {
-                mistakes.add(prefix.replaceFirst("\\.$", ""), element.toString(), "an object with an action");
+                errors.add(prefix.replaceFirst("\\.$", ""), element.toString(), "an object with an action");
                 return;
             }
-            checkFields(prefix, element.getAsJsonObject(), FIELDS, mistakes);
+            checkFields(prefix, element.getAsJsonObject(), FIELDS, errors);
             Optional<FaultAction> action = choice("action", FaultAction.values(), FaultAction::label);
             if (element.getAsJsonObject().get("action") == null) {
-                mistakes.missing(prefix + "action", labels(FaultAction.values(), FaultAction::label));
+                errors.missing(prefix + "action", labels(FaultAction.values(), FaultAction::label));
             }
             Optional<Duration> delay = duration("delay");
             long bytesPerSecond =
-                    number(prefix + "bytesPerSecond", field("bytesPerSecond"), 1, USUAL_BYTES_PER_SECOND, mistakes);
+                    number(prefix + "bytesPerSecond", field("bytesPerSecond"), 1, USUAL_BYTES_PER_SECOND, errors);
             rules.add(new FaultRule(
                     member("from"),
                     member("to"),
@@ -135,7 +139,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                     delay.orElse(USUAL_DELAY),
                     duration("jitter").orElse(Duration.ZERO),
                     bytesPerSecond,
-                    number(prefix + "limit", field("limit"), 1, Long.MAX_VALUE, mistakes)));
+                    number(prefix + "limit", field("limit"), 1, Long.MAX_VALUE, errors)));
         }
 
         private @Nullable JsonElement field(String name) {
@@ -148,11 +152,11 @@ record FaultPlan(long seed, List<FaultRule> rules) {
 
         private Optional<MemberId> member(String name) {
             return value(name)
-                    .flatMap(text -> names.apply(text).or(() -> Values.memberId(prefix + name, text, mistakes)));
+                    .flatMap(text -> names.apply(text).or(() -> Values.memberId(prefix + name, text, errors)));
         }
 
         private Optional<Duration> duration(String name) {
-            return Values.duration(prefix + name, value(name).orElse(null), mistakes);
+            return Values.duration(prefix + name, value(name).orElse(null), errors);
         }
 
         private <T> Optional<T> choice(String name, T[] all, Function<T, String> label) {
@@ -161,7 +165,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                     .filter(each -> text.filter(label.apply(each)::equals).isPresent())
                     .findAny();
             if (text.isPresent() && found.isEmpty()) {
-                mistakes.add(prefix + name, text.get(), labels(all, label));
+                errors.add(prefix + name, text.get(), labels(all, label));
             }
             return found;
         }
@@ -180,7 +184,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
             } catch (NumberFormatException notOne) {
                 // Told below, as a number that is out of range.
             }
-            mistakes.add(prefix + "probability", text.orElse(""), "a number from 0 to 1");
+            errors.add(prefix + "probability", text.orElse(""), "a number from 0 to 1");
             return 1;
         }
 
@@ -194,7 +198,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                 String type = text(each);
                 if (Arrays.stream(MessageType.values())
                         .noneMatch(known -> known.name().equals(type))) {
-                    mistakes.add(prefix + "types", type, "message types of raftpb, such as MsgApp");
+                    errors.add(prefix + "types", type, "message types of raftpb, such as MsgApp");
                 }
                 types.add(type);
             }

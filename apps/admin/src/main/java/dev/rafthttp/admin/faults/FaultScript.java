@@ -3,10 +3,10 @@ package dev.rafthttp.admin.faults;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.admin.config.WrongOptionsException;
+import dev.rafthttp.member.MemberId;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ public record FaultScript(List<Step> steps, Optional<Duration> end) {
      *
      * @param names finds members by their names
      * @throws IOException if the file cannot be read
-     * @throws IllegalArgumentException naming every mistake, with the value and what is expected
+     * @throws IllegalArgumentException naming every error, with the value and what is expected
      */
     public static FaultScript read(Path file, Function<String, Optional<MemberId>> names) throws IOException {
         try (Reader reader = Files.newBufferedReader(file)) {
@@ -43,24 +43,24 @@ public record FaultScript(List<Step> steps, Optional<Duration> end) {
     }
 
     static FaultScript parse(JsonObject script, Function<String, Optional<MemberId>> names) {
-        Mistakes mistakes = new Mistakes();
-        FaultPlan.checkFields("", script, Set.of("seed", "steps", "end"), mistakes);
+        ValidationErrors errors = new ValidationErrors();
+        FaultPlan.checkFields("", script, Set.of("seed", "steps", "end"), errors);
         JsonElement seed = script.get("seed");
         List<Step> steps = new ArrayList<>();
         JsonElement list = script.get("steps");
         if (list == null || !list.isJsonArray() || list.getAsJsonArray().isEmpty()) {
-            mistakes.add("steps", String.valueOf(list), "a list of steps, each with at and rules");
+            errors.add("steps", String.valueOf(list), "a list of steps, each with at and rules");
         } else {
             for (int i = 0; i < list.getAsJsonArray().size(); i++) {
-                step("steps[" + i + "]", list.getAsJsonArray().get(i), seed, names, mistakes)
+                step("steps[" + i + "]", list.getAsJsonArray().get(i), seed, names, errors)
                         .ifPresent(steps::add);
             }
         }
-        Optional<Duration> end = time("end", script.get("end"), mistakes);
-        checkOrder(steps, end, mistakes);
+        Optional<Duration> end = time("end", script.get("end"), errors);
+        checkOrder(steps, end, errors);
         try {
-            mistakes.throwIfAny();
-        } catch (WrongOptionsException e) {
+            errors.throwIfAny();
+        } catch (ValidationException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
         return new FaultScript(List.copyOf(steps), end);
@@ -71,16 +71,16 @@ public record FaultScript(List<Step> steps, Optional<Duration> end) {
             JsonElement element,
             @Nullable JsonElement seed,
             Function<String, Optional<MemberId>> names,
-            Mistakes mistakes) {
+            ValidationErrors errors) {
         if (!element.isJsonObject()) {
-            mistakes.add(name, element.toString(), "a step with at and rules");
+            errors.add(name, element.toString(), "a step with at and rules");
             return Optional.empty();
         }
         JsonObject step = element.getAsJsonObject();
-        FaultPlan.checkFields(name + ".", step, Set.of("at", "rules"), mistakes);
+        FaultPlan.checkFields(name + ".", step, Set.of("at", "rules"), errors);
         JsonElement at = step.get("at");
         if (at == null) {
-            mistakes.missing(name + ".at", "a time after the start, such as 5s");
+            errors.missing(name + ".at", "a time after the start, such as 5s");
         }
         JsonObject plan = new JsonObject();
         if (seed != null) {
@@ -90,31 +90,31 @@ public record FaultScript(List<Step> steps, Optional<Duration> end) {
         plan.add("rules", rules == null ? new JsonArray() : rules);
         try {
             FaultPlan parsed = FaultPlan.parse(plan, names);
-            return time(name + ".at", at, mistakes).map(time -> new Step(time, parsed));
+            return time(name + ".at", at, errors).map(time -> new Step(time, parsed));
         } catch (IllegalArgumentException e) {
-            mistakes.unknown(name, "other values: " + e.getMessage());
+            errors.unknown(name, "other values: " + e.getMessage());
             return Optional.empty();
         }
     }
 
-    private static Optional<Duration> time(String name, @Nullable JsonElement time, Mistakes mistakes) {
+    private static Optional<Duration> time(String name, @Nullable JsonElement time, ValidationErrors errors) {
         if (time == null) {
             return Optional.empty();
         }
         String text = time.isJsonPrimitive() ? time.getAsString() : time.toString();
-        return text.equals("0s") ? Optional.of(Duration.ZERO) : Values.duration(name, text, mistakes);
+        return text.equals("0s") ? Optional.of(Duration.ZERO) : Values.duration(name, text, errors);
     }
 
-    private static void checkOrder(List<Step> steps, Optional<Duration> end, Mistakes mistakes) {
+    private static void checkOrder(List<Step> steps, Optional<Duration> end, ValidationErrors errors) {
         Duration before = Duration.ZERO;
         for (Step step : steps) {
             if (step.at().compareTo(before) < 0) {
-                mistakes.add("at", step.at().toMillis() + "ms", "a time that is not before that of the step above");
+                errors.add("at", step.at().toMillis() + "ms", "a time that is not before that of the step above");
             }
             before = step.at();
         }
         Duration last = before;
         end.filter(time -> time.compareTo(last) < 0)
-                .ifPresent(time -> mistakes.add("end", time.toMillis() + "ms", "a time after the last step"));
+                .ifPresent(time -> errors.add("end", time.toMillis() + "ms", "a time after the last step"));
     }
 }

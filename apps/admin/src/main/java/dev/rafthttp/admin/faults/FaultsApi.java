@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
 import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.member.MemberId;
 import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpMethod;
@@ -36,7 +36,7 @@ public final class FaultsApi {
             return;
         }
         if (faults.isEmpty()) {
-            RefusedBody.answer(
+            RefusedBody.respond(
                     request,
                     response,
                     callback,
@@ -48,14 +48,14 @@ public final class FaultsApi {
         if (HttpMethod.PUT.is(request.getMethod())) {
             JsonBody.read(request, response, callback, "a JSON object with rules", body -> {
                 injector.set(FaultPlan.parse(body, names));
-                Json.answer(response, callback, HttpStatus.OK_200, injector.document());
+                Json.respond(response, callback, HttpStatus.OK_200, injector.document());
             });
         } else if (HttpMethod.DELETE.is(request.getMethod())) {
             injector.set(FaultPlan.NONE);
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();
         } else {
-            Json.answer(response, callback, HttpStatus.OK_200, injector.document());
+            Json.respond(response, callback, HttpStatus.OK_200, injector.document());
         }
     }
 }

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.safety.SafetyReport;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;

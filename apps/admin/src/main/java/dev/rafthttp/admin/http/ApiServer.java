@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.member.UrlHost;
 import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.member.UrlHost;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.server.connector.ReadyConnector;
 import dev.rafthttp.server.connector.Visitors;
@@ -89,7 +89,7 @@ public final class ApiServer implements AutoCloseable {
     /**
      * As above.
      *
-     * @param connections how many may be in use by those who may use the API. Strangers may have half as many
+     * @param connections how many may be in use by those who may use the API. Unauthenticated clients may have half as many
      * @param errors run for each exchange that an {@link Error} has ended
      */
     public ApiServer(
@@ -99,12 +99,12 @@ public final class ApiServer implements AutoCloseable {
             Handler api,
             int connections,
             Runnable errors) {
-        this(listen, guarded(listen, token, new UserRoom(api)), LAST_BYTES, tls, connections, errors);
+        this(listen, guarded(listen, token, new ClientQuota(api)), LAST_BYTES, tls, connections, errors);
         token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
     }
 
     private static Handler guarded(URI listen, Optional<TokenFile> token, Handler users) {
-        Handler api = new PageFiles(
+        Handler api = new DashboardFiles(
                 token.isPresent(),
                 token.<Handler>map(needed -> new TokenGuard(new ApiToken(needed), users))
                         .orElse(users));
@@ -133,7 +133,7 @@ public final class ApiServer implements AutoCloseable {
         jetty = new Server(threads);
         jetty.setErrorHandler(new JsonErrors());
         requests = new GracefulHandler(new ErrorGuard(errors, api));
-        Visitors visitors = new Visitors(UserRoom.limits(connections), System::nanoTime);
+        Visitors visitors = new Visitors(ClientQuota.limits(connections), System::nanoTime);
         RefusalLog.addTo(jetty, visitors);
         jetty.setHandler(visitors.before(requests));
         HttpConfiguration http = new HttpConfiguration();
@@ -231,8 +231,8 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Ends the requests under way. Clients that have their answer and still send get a moment to end: the reset of their connections
-     * could destroy the answer.
+     * Ends the requests under way. Clients that have their response and still send get a moment to end: the reset of their connections
+     * could destroy the response.
      */
     @Override
     public void close() {

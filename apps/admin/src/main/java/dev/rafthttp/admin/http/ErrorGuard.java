@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends each exchange that an {@link Error} interrupts, counts the error and logs it. The answer is 503 if memory was
- * missing, and otherwise 500. If the answer has already begun, or if there is no memory for one, the connection is closed.
+ * Ends each exchange that an {@link Error} interrupts, counts the error and logs it. The response is 503 if memory was
+ * missing, and otherwise 500. If the response has already begun, or if there is no memory for one, the connection is closed.
  * Jetty would leave the client waiting in the last case. Any thread.
  */
 public final class ErrorGuard extends Handler.Wrapper {
@@ -63,7 +63,7 @@ public final class ErrorGuard extends Handler.Wrapper {
         }
     }
 
-    /** The end of one exchange. Only the first call counts, because an error may come after the answer. */
+    /** The end of one exchange. Only the first call counts, because an error may come after the response. */
     private final class Exchange extends Callback.Nested {
         private final Request request;
         private final Response response;

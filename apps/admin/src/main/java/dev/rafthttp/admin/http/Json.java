@@ -29,7 +29,7 @@ public final class Json {
      */
     public static void get(Request request, Response response, Callback callback, Object document) {
         if (isAllowed(request, response, callback, "GET", "HEAD")) {
-            answer(response, callback, HttpStatus.OK_200, document);
+            respond(response, callback, HttpStatus.OK_200, document);
         }
     }
 
@@ -51,7 +51,7 @@ public final class Json {
     }
 
     /** Answers with a document. */
-    public static void answer(Response response, Callback callback, int status, Object document) {
+    public static void respond(Response response, Callback callback, int status, Object document) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
         Content.Sink.write(response, true, Documents.text(document), callback);
@@ -66,7 +66,7 @@ public final class Json {
 
     /** Answers with an error. The request must have no body, or its body must have been read. */
     public static void error(Response response, Callback callback, int status, @Nullable String message) {
-        answer(response, callback, status, errorOf(message));
+        respond(response, callback, status, errorOf(message));
     }
 
     /** The HTTP status for an exception with which a request failed. */
@@ -90,7 +90,7 @@ public final class Json {
         }
         String all = String.join(", ", allowed);
         response.getHeaders().put(HttpHeader.ALLOW, all);
-        RefusedBody.answer(
+        RefusedBody.respond(
                 request,
                 response,
                 callback,

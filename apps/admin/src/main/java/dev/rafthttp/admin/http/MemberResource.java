@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.member.MemberId;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -61,7 +61,7 @@ public abstract class MemberResource {
         try {
             handle(PathId.parse(hex), request, response, callback);
         } catch (IllegalArgumentException | CannotRunException e) {
-            RefusedBody.answer(
+            RefusedBody.respond(
                     request, response, callback, Json.statusOf(e), Json.errorOf(String.valueOf(e.getMessage())));
         }
     }
@@ -73,7 +73,7 @@ public abstract class MemberResource {
                     response,
                     callback,
                     form(id),
-                    body -> Json.answer(response, callback, HttpStatus.OK_200, put(id, body)));
+                    body -> Json.respond(response, callback, HttpStatus.OK_200, put(id, body)));
         } else if (HttpMethod.DELETE.is(request.getMethod())) {
             remove(id);
             response.setStatus(HttpStatus.NO_CONTENT_204);
@@ -81,7 +81,7 @@ public abstract class MemberResource {
         } else {
             Optional<?> member = find(id);
             if (member.isPresent()) {
-                Json.answer(response, callback, HttpStatus.OK_200, member.get());
+                Json.respond(response, callback, HttpStatus.OK_200, member.get());
             } else {
                 unknown(id, response, callback);
             }

@@ -21,7 +21,7 @@ public final class ReaderLimit extends Handler.Wrapper {
 
     /**
      * @param max readers of each path
-     * @param paths whose answers last
+     * @param paths whose responses last
      */
     public ReaderLimit(int max, Handler api, String... paths) {
         super(api);

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts and logs the requests that a server refuses. There is a limit of lines per reason, because a faulty program
- * may send thousands of wrong requests, and these must not hide other mistakes. Any thread.
+ * may send thousands of wrong requests, and these must not hide other errors. Any thread.
  */
 public final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);

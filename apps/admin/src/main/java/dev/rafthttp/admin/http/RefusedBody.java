@@ -21,7 +21,7 @@ public final class RefusedBody {
     /** Answers with an error, logs it, and reads the rest of the body. */
     public static void refuse(Request request, Response response, Callback callback, int status, JsonObject error) {
         log(request, status, error);
-        answer(request, response, callback, status, error);
+        respond(request, response, callback, status, error);
     }
 
     /** As {@link #refuse}, with only the error. */
@@ -31,7 +31,7 @@ public final class RefusedBody {
 
     /**
      * Ends a request of which the rest of the body cannot be read. Answers it if the body breaks the rules of HTTP. If
-     * the connection is lost, there is no answer.
+     * the connection is lost, there is no response.
      *
      * @param offset how many bytes of the body have been read
      * @param withError makes the JSON of the response from the text of the error
@@ -51,7 +51,7 @@ public final class RefusedBody {
                 + ": expected a body as in HTTP/1.1, but: " + cause.getMessage());
         log(request, HttpStatus.BAD_REQUEST_400, error);
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        Json.answer(response, callback, HttpStatus.BAD_REQUEST_400, error);
+        Json.respond(response, callback, HttpStatus.BAD_REQUEST_400, error);
     }
 
     private static void log(Request request, int status, JsonObject error) {
@@ -59,8 +59,8 @@ public final class RefusedBody {
     }
 
     /** Answers, and reads the rest of the body. */
-    public static void answer(Request request, Response response, Callback callback, int status, JsonObject json) {
-        Json.answer(response, lingering(request, response, callback), status, json);
+    public static void respond(Request request, Response response, Callback callback, int status, JsonObject json) {
+        Json.respond(response, lingering(request, response, callback), status, json);
     }
 
     /**

@@ -66,16 +66,16 @@ final class WebGuard extends Handler.Wrapper {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        String mistake = mistake(request);
-        if (mistake == null) {
+        String error = error(request);
+        if (error == null) {
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        RefusedBody.refuse(request, response, callback, HttpStatus.FORBIDDEN_403, mistake);
+        RefusedBody.refuse(request, response, callback, HttpStatus.FORBIDDEN_403, error);
         return true;
     }
 
-    private @Nullable String mistake(Request request) {
+    private @Nullable String error(Request request) {
         String host = lower(Request.getServerName(request));
         if (isLocal && !host.equals(ownHost) && !LOOPBACK.matcher(host).matches()) {
             return "Host \"" + host + "\": expected localhost, an address on loopback, or the host of --listen-node";

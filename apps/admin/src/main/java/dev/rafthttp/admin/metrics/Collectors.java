@@ -59,7 +59,7 @@ public final class Collectors {
     public static Collector refusedConnections(Supplier<? extends Map<String, Long>> byReason) {
         return counter(
                 "rafthttp_refused_connections_total",
-                "Connections of peers and strangers that were closed because of a limit",
+                "Connections of peers and unauthenticated clients that were closed because of a limit",
                 counts -> byReason.get().forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason");
     }
@@ -68,7 +68,7 @@ public final class Collectors {
     public static Collector refusedPeerRequests(Supplier<? extends Map<Integer, Long>> byStatus) {
         return counter(
                 "rafthttp_refused_peer_requests_total",
-                "Requests of peers and strangers that were refused, by the status of the answer",
+                "Requests of peers and unauthenticated clients that were refused, by the status of the response",
                 counts -> byStatus.get().forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
                 "status");
     }

@@ -39,12 +39,12 @@ public final class HistoryApi extends Handler.Wrapper {
             return super.handle(request, response, callback);
         }
         if (Json.isAllowed(request, response, callback, "GET", "HEAD")) {
-            answer(request, response, callback);
+            respond(request, response, callback);
         }
         return true;
     }
 
-    private void answer(Request request, Response response, Callback callback) throws IOException {
+    private void respond(Request request, Response response, Callback callback) throws IOException {
         Instant after;
         try {
             after = after(Request.extractQueryParameters(request));

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.metrics;
 
-import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.metrics.export.PrometheusMetrics;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.Collector;
@@ -50,7 +50,7 @@ public final class MetricsApi {
         others.forEach(registry::register);
         registry.register(Collectors.counter(
                 "rafthttp_refused_requests_total",
-                "Requests to the HTTP API that were refused, by the status of the answer",
+                "Requests to the HTTP API that were refused, by the status of the response",
                 counts -> refused.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
                 "status"));
         registry.register(Collectors.counter(

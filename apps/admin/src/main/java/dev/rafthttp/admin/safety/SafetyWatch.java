@@ -1,15 +1,15 @@
 package dev.rafthttp.admin.safety;
 
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.safety.SafetyJudge;
-import dev.rafthttp.safety.SafetyProperty;
-import dev.rafthttp.safety.SafetyReport;
-import dev.rafthttp.safety.SafetyViolation;
-import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.metrics.Collectors;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.safety.SafetyChecker;
+import dev.rafthttp.safety.SafetyProperty;
+import dev.rafthttp.safety.SafetyReport;
+import dev.rafthttp.safety.SafetyViolation;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shows passing messages to a {@link SafetyJudge}, if {@code --check-safety} is given, and tells each violation: in the log, as
+ * Shows passing messages to a {@link SafetyChecker}, if {@code --check-safety} is given, and tells each violation: in the log, as
  * an event, as a metric, and at {@code GET /v1/safety}. {@code DELETE /v1/safety} forgets everything. Any thread.
  */
 public final class SafetyWatch {
@@ -37,12 +37,12 @@ public final class SafetyWatch {
     private static final Logger LOG = LoggerFactory.getLogger(SafetyWatch.class);
 
     /** Empty if nothing is checked. */
-    private final Optional<SafetyJudge> judge;
+    private final Optional<SafetyChecker> judge;
 
     private final EventLog.Room events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
 
-    /** The judge needs a clock that does not jump. */
+    /** The checker needs a clock that does not jump. */
     private final long startMillis = System.currentTimeMillis();
 
     private final long startNanos = System.nanoTime();
@@ -58,7 +58,7 @@ public final class SafetyWatch {
             counts.put(property, new LongAdder());
         }
         judge = experiment.checksSafety()
-                ? Optional.of(new SafetyJudge(SafetyJudge.USUAL_ENTRIES, seesAll, this::violated))
+                ? Optional.of(new SafetyChecker(SafetyChecker.USUAL_ENTRIES, seesAll, this::violated))
                 : Optional.empty();
         if (judge.isPresent()) {
             LOG.info("Raft's safety is checked in the messages that pass");
@@ -88,7 +88,7 @@ public final class SafetyWatch {
 
     /** What was found so far; empty if nothing is checked. */
     public Optional<SafetyReport> report() {
-        return judge.map(SafetyJudge::report);
+        return judge.map(SafetyChecker::report);
     }
 
     /** Adds metrics to others; none if nothing is checked. */
@@ -115,7 +115,7 @@ public final class SafetyWatch {
             return;
         }
         if (judge.isEmpty()) {
-            RefusedBody.answer(
+            RefusedBody.respond(
                     request,
                     response,
                     callback,
@@ -126,12 +126,12 @@ public final class SafetyWatch {
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();
         } else {
-            Json.answer(response, callback, HttpStatus.OK_200, judge.get().report());
+            Json.respond(response, callback, HttpStatus.OK_200, judge.get().report());
         }
     }
 
     @Override
     public String toString() {
-        return judge.map(SafetyJudge::toString).orElse("no safety judge");
+        return judge.map(SafetyChecker::toString).orElse("no safety checker");
     }
 }

@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.tap;
 
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.admin.http.Accepted;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.PagedAnswer;
+import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.raftpb.Message;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -104,11 +104,11 @@ public final class Tap {
             return;
         }
         TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT);
-        PagedAnswer answer = new PagedAnswer(
+        PagedResponse reply = new PagedResponse(
                 request, response, callback, queue, pageMaker(request.getComponents()), over -> remove(queue));
-        queue.reader(answer);
+        queue.reader(reply);
         add(queue);
-        answer.open();
+        reply.open();
     }
 
     private synchronized void add(TapQueue queue) {

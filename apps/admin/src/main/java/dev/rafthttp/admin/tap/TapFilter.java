@@ -1,9 +1,9 @@
 package dev.rafthttp.admin.tap;
 
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.admin.http.PathId;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;

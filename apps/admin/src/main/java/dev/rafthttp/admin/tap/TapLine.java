@@ -1,9 +1,9 @@
 package dev.rafthttp.admin.tap;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.raftpb.Message;
 import java.time.Instant;
 
 /** The format of the tap's lines. */

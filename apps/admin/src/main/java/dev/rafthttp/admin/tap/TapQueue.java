@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.tap;
 
+import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.http.PagedAnswer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The messages that wait for one reader of the tap. Bounded in number and in bytes. Messages that do not fit are only
  * counted. Any thread may add messages. The thread that writes the response takes them.
  */
-final class TapQueue implements PagedAnswer.Pages {
+final class TapQueue implements PagedResponse.Pages {
     /** As many messages as pass in a hundredth of a second at full speed. This is enough to see the order of events. */
     static final int MAX_MESSAGES = 4096;
 
@@ -33,7 +33,7 @@ final class TapQueue implements PagedAnswer.Pages {
     /** Whether there was no room for the last message. Then a message is only counted, without the lock. */
     private volatile boolean full;
 
-    private volatile @Nullable PagedAnswer reader;
+    private volatile @Nullable PagedResponse reader;
 
     /** A message, and the number of messages that were missed before it. */
     private record Waiting(Passed passed, long missedBefore) {}
@@ -44,8 +44,8 @@ final class TapQueue implements PagedAnswer.Pages {
     }
 
     /** Sets the response that is signalled when messages come. */
-    void reader(PagedAnswer answer) {
-        reader = answer;
+    void reader(PagedResponse response) {
+        reader = response;
     }
 
     /** Whether the reader is shown a message. If it has no room for one that it asked for, that is counted. */
@@ -86,9 +86,9 @@ final class TapQueue implements PagedAnswer.Pages {
     }
 
     private void signal() {
-        PagedAnswer answer = reader;
-        if (answer != null) {
-            answer.signal();
+        PagedResponse response = reader;
+        if (response != null) {
+            response.signal();
         }
     }
 
@@ -137,9 +137,9 @@ final class TapQueue implements PagedAnswer.Pages {
     }
 
     void end() {
-        PagedAnswer answer = reader;
-        if (answer != null) {
-            answer.end();
+        PagedResponse response = reader;
+        if (response != null) {
+            response.end();
         }
     }
 

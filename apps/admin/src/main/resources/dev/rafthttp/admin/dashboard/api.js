@@ -31,12 +31,12 @@ async function ask(path, headers, signal) {
   return answer;
 }
 
-/** A document of the API. An answer that takes longer than the patience counts as none. */
+/** A document of the API. A response that takes longer than the patience counts as none. */
 export async function document_(path, patienceMillis = 10_000) {
   return (await ask(path, {}, AbortSignal.timeout(patienceMillis))).json();
 }
 
-/** Gives each line of an endless answer to a function, until the answer ends or the signal aborts it. */
+/** Gives each line of an endless answer to a function, until the response ends or the signal aborts it. */
 export async function lines(path, headers, signal, opened, take) {
   const answer = await ask(path, headers, signal);
   opened();

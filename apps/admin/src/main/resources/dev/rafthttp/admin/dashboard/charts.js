@@ -5,7 +5,7 @@ import { rate } from "./words.js";
 
 const HEIGHT = 132;
 
-/** Requests are drawn through, and their answers dashed. */
+/** Requests are drawn through, and their responses dashed. */
 const COLOURS = {
   MsgApp: "blue",
   MsgHeartbeat: "violet",

@@ -68,7 +68,7 @@ const SENTENCES = {
   "peer-active": (e, name) => ["good", `${name(e.peer)} is active`],
   "peer-inactive": (e, name) => ["bad", `${name(e.peer)} is no longer active`],
   "peer-slow": (e, name) => ["warn", `${way(e, name)} is slow: ${delay(e)}`],
-  "peer-well": (e, name) => ["good", `${way(e, name)} is no longer slow: ${delay(e)}`],
+  "peer-recovered": (e, name) => ["good", `${way(e, name)} is no longer slow: ${delay(e)}`],
   unreachable: (e, name) => ["bad", `${name(e.peer)} is unreachable`],
   "message-dropped": (e, name) => [
     "warn",
@@ -88,7 +88,7 @@ const SENTENCES = {
   "lane-attached": (e, name) => ["good", `${e.lane} from ${name(e.from)} to ${name(e.to)} is attached`],
   "lane-detached": (e, name) => ["warn", `${e.lane} from ${name(e.from)} to ${name(e.to)} is detached${e.reason ? `: ${e.reason}` : ""}`],
   "dial-failed": (e, name) => ["bad", `${name(e.member)} cannot be reached (${count(e.total)} times): ${e.reason}`],
-  "request-refused": (e, name) => ["warn", `The front of ${name(e.front)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}: ${e.reason}`],
+  "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}: ${e.reason}`],
   "faults-script-ended": (e) => ["", `The last of ${count(e.steps)} steps of the script for faults has begun`],
   "safety-violation": (e) => ["bad", `Raft's ${e.property} is violated: ${e.description}`],
   "member-contested": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],

@@ -2,9 +2,9 @@ package dev.rafthttp.admin.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.admin.http.Json;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;

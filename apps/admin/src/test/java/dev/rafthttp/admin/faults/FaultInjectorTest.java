@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

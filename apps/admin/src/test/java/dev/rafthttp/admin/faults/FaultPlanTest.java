@@ -55,7 +55,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void shouldNameEveryMistakeWhenThereAreSeveral() {
+    void shouldNameEveryErrorWhenThereAreSeveral() {
         assertThatThrownBy(() -> parse("""
                         {"sed": 1, "seed": "x", "rules": [
                             {"action": "lose", "from": "bert", "types": ["MsgNothing"], "probability": 2, "limit": 0},

@@ -49,7 +49,7 @@ class FaultScriptTest {
     }
 
     @Test
-    void shouldNameEveryMistakeWhenThereAreSeveral() {
+    void shouldNameEveryErrorWhenThereAreSeveral() {
         assertThatThrownBy(() -> read("""
                         steps:
                           - {at: 5s, rules: [{action: lose}]}

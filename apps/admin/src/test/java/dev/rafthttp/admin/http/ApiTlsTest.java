@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
@@ -81,8 +81,8 @@ class ApiTlsTest {
     }
 
     private static String ask(SidecarHttp http, Map<String, String> headers) throws Exception {
-        try (InputStream answer = http.get("/v1/status", headers)) {
-            return new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+        try (InputStream reply = http.get("/v1/status", headers)) {
+            return new String(reply.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 

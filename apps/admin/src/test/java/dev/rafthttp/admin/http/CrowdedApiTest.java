@@ -40,7 +40,7 @@ class CrowdedApiTest {
             if (Request.getPathInContext(request).equals("/last")) {
                 response.write(false, null, Callback.NOOP);
             } else {
-                Json.answer(response, callback, 200, Json.ok());
+                Json.respond(response, callback, 200, Json.ok());
             }
             return true;
         }

@@ -54,7 +54,7 @@ class RequestBodyTest {
         }
     }
 
-    private Object answer(String method, Object[] given) {
+    private Object respond(String method, Object[] given) {
         return switch (method) {
             case "read" -> arrived.poll();
             case "demand" -> demands.add((Runnable) given[0]);
@@ -65,7 +65,7 @@ class RequestBodyTest {
 
     @Test
     void shouldLeaveTheSelectorAfterItsTurnWhenThePiecesHaveOneByteEach() {
-        new RequestBody(Doing.as(Request.class, this::answer), counted).run();
+        new RequestBody(Doing.as(Request.class, this::respond), counted).run();
         for (int i = 0; i < 1_000; i++) {
             arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
         }
@@ -79,7 +79,7 @@ class RequestBodyTest {
 
     @Test
     void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage() {
-        new RequestBody(Doing.as(Request.class, this::answer), counted).run();
+        new RequestBody(Doing.as(Request.class, this::respond), counted).run();
         counted.due = 1 << 20;
         arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
 

@@ -2,8 +2,8 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.testkit.FreeUrls;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +47,7 @@ class WebGuardTest {
         server.close();
     }
 
-    private String answer(String... headers) throws Exception {
+    private String respond(String... headers) throws Exception {
         try (Socket client = new Socket(url.getHost(), url.getPort())) {
             client.setSoTimeout(20_000);
             String head = "POST /v1/peers HTTP/1.1\r\n" + String.join("\r\n", headers)
@@ -62,7 +62,7 @@ class WebGuardTest {
     void shouldTakeTheNamesOfLoopback(String host) throws Exception {
         server.start();
 
-        assertThat(answer("Host: " + host)).startsWith("HTTP/1.1 204 ");
+        assertThat(respond("Host: " + host)).startsWith("HTTP/1.1 204 ");
     }
 
     @ParameterizedTest
@@ -78,7 +78,7 @@ class WebGuardTest {
     void shouldRefuseTheNameOfAnotherHost(String host) throws Exception {
         server.start();
 
-        assertThat(answer("Host: " + host))
+        assertThat(respond("Host: " + host))
                 .startsWith("HTTP/1.1 403 ")
                 .contains("Host \\\"" + host.replace(":80", "") + "\\\": expected localhost")
                 .doesNotContainIgnoringCase("Access-Control");
@@ -90,7 +90,7 @@ class WebGuardTest {
     void shouldRefuseTheOriginOfAPage(String origin) throws Exception {
         server.start();
 
-        assertThat(answer("Host: 127.0.0.1", "Origin: " + origin))
+        assertThat(respond("Host: 127.0.0.1", "Origin: " + origin))
                 .startsWith("HTTP/1.1 403 ")
                 .contains("Origin \\\"" + origin + "\\\": expected none")
                 .doesNotContainIgnoringCase("Access-Control");
@@ -102,7 +102,7 @@ class WebGuardTest {
     void shouldRefuseWhatABrowserFetchesForAnotherSite(String site) throws Exception {
         server.start();
 
-        assertThat(answer("Host: 127.0.0.1", "Sec-Fetch-Site: " + site))
+        assertThat(respond("Host: 127.0.0.1", "Sec-Fetch-Site: " + site))
                 .startsWith("HTTP/1.1 403 ")
                 .contains("Sec-Fetch-Site \\\"" + site + "\\\"");
         assertThat(reached).hasValue(0);
@@ -129,8 +129,8 @@ class WebGuardTest {
     void shouldTakeWhatAPersonTypesOrTheApiItselfFetches() throws Exception {
         server.start();
 
-        assertThat(answer("Host: 127.0.0.1:7", "Sec-Fetch-Site: none")).startsWith("HTTP/1.1 204 ");
-        assertThat(answer("Host: 127.0.0.1:7", "Origin: http://127.0.0.1:7", "Sec-Fetch-Site: same-origin"))
+        assertThat(respond("Host: 127.0.0.1:7", "Sec-Fetch-Site: none")).startsWith("HTTP/1.1 204 ");
+        assertThat(respond("Host: 127.0.0.1:7", "Origin: http://127.0.0.1:7", "Sec-Fetch-Site: same-origin"))
                 .startsWith("HTTP/1.1 204 ");
     }
 
@@ -140,10 +140,10 @@ class WebGuardTest {
         server = new ApiServer(url, Optional.of(TokenFile.read(file)), Optional.empty(), api);
         server.start();
 
-        assertThat(answer("Host: sidecar.internal", "Authorization: Bearer secret"))
+        assertThat(respond("Host: sidecar.internal", "Authorization: Bearer secret"))
                 .startsWith("HTTP/1.1 204 ");
-        assertThat(answer("Host: sidecar.internal", "Authorization: Bearer secret", "Origin: http://evil.example"))
+        assertThat(respond("Host: sidecar.internal", "Authorization: Bearer secret", "Origin: http://evil.example"))
                 .startsWith("HTTP/1.1 403 ");
-        assertThat(answer("Host: sidecar.internal")).startsWith("HTTP/1.1 401 ");
+        assertThat(respond("Host: sidecar.internal")).startsWith("HTTP/1.1 401 ");
     }
 }

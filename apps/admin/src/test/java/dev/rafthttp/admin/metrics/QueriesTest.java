@@ -1,9 +1,9 @@
 package dev.rafthttp.admin.metrics;
 
-import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.admin.fixture.MetricsPage;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.fixture.DocumentedMetrics;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ class QueriesTest {
         Matcher metric = METRIC.matcher(expression);
         Set<String> known = new HashSet<>(EVERYWHERE);
         while (metric.find()) {
-            Set<String> labels = MetricsPage.labelsOf(metric.group(1));
+            Set<String> labels = DocumentedMetrics.labelsOf(metric.group(1));
             known.addAll(labels);
             labels.addAll(EVERYWHERE);
             Matcher chosen = CHOSEN_LABEL.matcher(metric.group(2) == null ? "" : metric.group(2));

@@ -1,5 +1,10 @@
 package dev.rafthttp.cli.decode;
 
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.trace.TraceReader;
 import dev.rafthttp.codec.FrameDecoder;
 import dev.rafthttp.codec.FrameLimits;
 import dev.rafthttp.codec.MemoryBudget;
@@ -8,11 +13,6 @@ import dev.rafthttp.codec.MsgAppV2Decoder;
 import dev.rafthttp.error.CorruptFrameException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.cli.trace.TraceReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -46,7 +46,7 @@ public final class DecodeCommand implements Callable<Integer> {
     private static final String REMOTE = "--remote";
     private static final String STANDARD_INPUT = "-";
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final InputStream in;
     private final PrintStream out;
     private final PrintStream err;
@@ -83,9 +83,9 @@ public final class DecodeCommand implements Callable<Integer> {
             description = "the body without its HTTP head; - is standard input")
     private @Nullable String capture;
 
-    /** @param mistakes the mistakes found so far */
-    public DecodeCommand(Mistakes mistakes, InputStream in, PrintStream out, PrintStream err) {
-        this.mistakes = mistakes;
+    /** @param errors the errors found so far */
+    public DecodeCommand(ValidationErrors errors, InputStream in, PrintStream out, PrintStream err) {
+        this.errors = errors;
         this.in = in;
         this.out = out;
         this.err = err;
@@ -93,12 +93,12 @@ public final class DecodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        log.check(mistakes);
+        log.check(errors);
         FrameDecoder decoder = decoder();
         if (capture == null) {
-            mistakes.missing("FILE", "a captured body, or - for standard input");
+            errors.missing("FILE", "a captured body, or - for standard input");
         }
-        mistakes.throwIfAny();
+        errors.throwIfAny();
         PrintWriter text = new PrintWriter(out, false, StandardCharsets.UTF_8);
         try (InputStream body = open(String.valueOf(capture))) {
             CaptureReader.Printer printer = json ? new JsonPrinter(text) : new LinePrinter(text);
@@ -135,9 +135,9 @@ public final class DecodeCommand implements Callable<Integer> {
         if (stream == null || !List.of(MSGAPP, MESSAGE, SNAPSHOT, TRACE).contains(stream)) {
             String expected = String.join(", ", MSGAPP, MESSAGE, SNAPSHOT) + " or " + TRACE;
             if (stream == null) {
-                mistakes.missing(STREAM, expected);
+                errors.missing(STREAM, expected);
             } else {
-                mistakes.add(STREAM, stream, expected);
+                errors.add(STREAM, stream, expected);
             }
         }
         return MSGAPP.equals(stream)
@@ -147,7 +147,7 @@ public final class DecodeCommand implements Callable<Integer> {
 
     /** Reads a member's ID; 0, which stands for no member, if none is given. */
     private long id(String option, @Nullable String hex) {
-        return Values.memberId(option, hex, mistakes).map(MemberId::value).orElse(0L);
+        return Values.memberId(option, hex, errors).map(MemberId::value).orElse(0L);
     }
 
     private InputStream open(String name) throws IOException {

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.raftpb.Message;
 import java.io.PrintWriter;
 
 /**

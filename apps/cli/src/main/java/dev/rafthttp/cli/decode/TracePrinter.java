@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.cli.trace.TraceReader;
+import dev.rafthttp.raftpb.Message;
 import java.io.PrintStream;
 import java.time.Instant;
 

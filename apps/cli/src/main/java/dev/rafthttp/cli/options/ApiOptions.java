@@ -1,10 +1,10 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.config.HttpUrl;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.cli.options.PeerTlsOptions.ProtocolOptions;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.cli.options.PeerTlsOptions.ProtocolOptions;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
@@ -77,12 +77,12 @@ public final class ApiOptions {
 
     /**
      * Reads the address. An address that is wrong, or that everybody could use without a token, is added to the
-     * mistakes.
+     * errors.
      */
-    public Optional<URI> address(Mistakes mistakes) {
-        Optional<URI> url = Values.parse(LISTEN_NODE, listenNode, ApiOptions::parse, ADDRESS, mistakes);
+    public Optional<URI> address(ValidationErrors errors) {
+        Optional<URI> url = Values.parse(LISTEN_NODE, listenNode, ApiOptions::parse, ADDRESS, errors);
         if (url.isPresent() && tokenFile == null && !isPrivate(url.get())) {
-            mistakes.add(
+            errors.add(
                     LISTEN_NODE,
                     listenNode,
                     "a host on loopback, or " + NODE_TOKEN_FILE + ", because otherwise everybody could use the API");
@@ -106,60 +106,60 @@ public final class ApiOptions {
     }
 
     /**
-     * Reads the certificate and the key, and checks that they fit the address. Adds what is wrong to the mistakes.
+     * Reads the certificate and the key, and checks that they fit the address. Adds what is wrong to the errors.
      *
      * @return empty if TLS is not used, or something is wrong
      */
-    public Optional<PeerTls> tls(Optional<URI> address, Mistakes mistakes) {
+    public Optional<PeerTls> tls(Optional<URI> address, ValidationErrors errors) {
         boolean isHttps = address.filter(url -> "https".equals(url.getScheme())).isPresent();
         if (certFile == null && keyFile == null) {
-            refuseWithoutTls(MIN_VERSION, minVersion, mistakes);
-            refuseWithoutTls(MAX_VERSION, maxVersion, mistakes);
-            refuseWithoutTls(CIPHER_SUITES, cipherSuites, mistakes);
+            refuseWithoutTls(MIN_VERSION, minVersion, errors);
+            refuseWithoutTls(MAX_VERSION, maxVersion, errors);
+            refuseWithoutTls(CIPHER_SUITES, cipherSuites, errors);
             if (isHttps) {
-                mistakes.add(LISTEN_NODE, listenNode, "http, or else " + NODE_CERT_FILE + " and " + NODE_KEY_FILE);
+                errors.add(LISTEN_NODE, listenNode, "http, or else " + NODE_CERT_FILE + " and " + NODE_KEY_FILE);
             }
             return Optional.empty();
         }
         if (address.isPresent() && !isHttps) {
-            mistakes.add(
+            errors.add(
                     LISTEN_NODE,
                     listenNode,
                     "https, since there is " + (certFile == null ? NODE_KEY_FILE : NODE_CERT_FILE));
         }
-        Optional<Path> certificate = file(NODE_CERT_FILE, certFile, TlsFile.CERTIFICATE, NODE_KEY_FILE, mistakes);
-        Optional<Path> key = file(NODE_KEY_FILE, keyFile, TlsFile.KEY, NODE_CERT_FILE, mistakes);
+        Optional<Path> certificate = file(NODE_CERT_FILE, certFile, TlsFile.CERTIFICATE, NODE_KEY_FILE, errors);
+        Optional<Path> key = file(NODE_KEY_FILE, keyFile, TlsFile.KEY, NODE_CERT_FILE, errors);
         TlsProtocol protocol = new ProtocolOptions(MIN_VERSION, MAX_VERSION, CIPHER_SUITES)
-                .read(minVersion, maxVersion, cipherSuites, mistakes);
+                .read(minVersion, maxVersion, cipherSuites, errors);
         if (certificate.isEmpty() || key.isEmpty()) {
             return Optional.empty();
         }
         PeerTls tls = PeerTls.of(certificate.get(), key.get()).speaking(protocol);
-        for (TlsMistake mistake : tls.mistakes()) {
-            mistakes.add(
-                    mistake.file() == TlsFile.KEY ? NODE_KEY_FILE : NODE_CERT_FILE,
-                    mistake.path().toString(),
-                    mistake.file().expected() + "; but the file " + mistake.problem());
+        for (TlsMistake error : tls.errors()) {
+            errors.add(
+                    error.file() == TlsFile.KEY ? NODE_KEY_FILE : NODE_CERT_FILE,
+                    error.path().toString(),
+                    error.file().expected() + "; but the file " + error.problem());
         }
         return Optional.of(tls);
     }
 
-    private static void refuseWithoutTls(String option, @Nullable String value, Mistakes mistakes) {
+    private static void refuseWithoutTls(String option, @Nullable String value, ValidationErrors errors) {
         if (value != null) {
-            mistakes.add(option, value, "nothing, or else " + NODE_CERT_FILE);
+            errors.add(option, value, "nothing, or else " + NODE_CERT_FILE);
         }
     }
 
     private static Optional<Path> file(
-            String option, @Nullable String value, TlsFile file, String since, Mistakes mistakes) {
+            String option, @Nullable String value, TlsFile file, String since, ValidationErrors errors) {
         if (value == null) {
-            mistakes.missing(option, file.expected() + ", since there is " + since);
+            errors.missing(option, file.expected() + ", since there is " + since);
         }
-        return Values.path(option, value, file.expected(), mistakes);
+        return Values.path(option, value, file.expected(), errors);
     }
 
-    /** Reads the token. Empty if no file is given, or if the file has no token, which is added to the mistakes. */
-    public Optional<TokenFile> token(Mistakes mistakes) {
-        return Values.token(NODE_TOKEN_FILE, tokenFile, mistakes);
+    /** Reads the token. Empty if no file is given, or if the file has no token, which is added to the errors. */
+    public Optional<TokenFile> token(ValidationErrors errors) {
+        return Values.token(NODE_TOKEN_FILE, tokenFile, errors);
     }
 }

@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.WrongOptionsException;
-import dev.rafthttp.admin.config.Version;
-import dev.rafthttp.admin.config.Mistakes;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
+import dev.rafthttp.admin.config.Version;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +19,7 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * Runs {@code rafthttp COMMAND}, in the same way for every command: each option may also be set by an environment
- * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, all mistakes are
+ * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, all errors are
  * reported together, and the help lists the options under the same headings in the same order.
  */
 public final class Commands {
@@ -47,7 +47,7 @@ public final class Commands {
     /**
      * Runs a command line and returns when the command has ended.
      *
-     * @param commands makes the commands. They add what is wrong to the given mistakes, and then throw them.
+     * @param commands makes the commands. They add what is wrong to the given errors, and then throw them.
      * @return the exit status
      */
     public static int run(
@@ -55,9 +55,9 @@ public final class Commands {
             Map<String, String> environment,
             PrintStream out,
             PrintStream err,
-            Function<Mistakes, List<?>> commands) {
-        Mistakes mistakes = new Mistakes();
-        return commandLine(args, environment, out, err, mistakes, commands.apply(mistakes))
+            Function<ValidationErrors, List<?>> commands) {
+        ValidationErrors errors = new ValidationErrors();
+        return commandLine(args, environment, out, err, errors, commands.apply(errors))
                 .execute(args);
     }
 
@@ -65,16 +65,16 @@ public final class Commands {
      * Prepares a command line.
      *
      * @param args may name the configuration file
-     * @param mistakes gets what is wrong with the file, and with the options of a command before it runs
+     * @param errors gets what is wrong with the file, and with the options of a command before it runs
      */
     public static CommandLine commandLine(
             String[] args,
             Map<String, String> environment,
             PrintStream out,
             PrintStream err,
-            Mistakes mistakes,
+            ValidationErrors errors,
             List<?> commands) {
-        ConfigFile file = ConfigFile.ofCommandLine(args, environment, mistakes);
+        ConfigFile file = ConfigFile.ofCommandLine(args, environment, errors);
         Settings settings = new Settings(environment, file);
         CommandLine commandLine = new CommandLine(CommandSpec.create().name("rafthttp"));
         for (Object command : named(args, commands)) {
@@ -94,8 +94,8 @@ public final class Commands {
                     return CommandLine.ExitCode.USAGE;
                 })
                 .setExecutionExceptionHandler((failure, command, ignored) -> {
-                    if (failure instanceof WrongOptionsException wrong) {
-                        wrong.mistakes().forEach(line -> err.println(name(command.getCommandSpec()) + ": " + line));
+                    if (failure instanceof ValidationException wrong) {
+                        wrong.errors().forEach(line -> err.println(name(command.getCommandSpec()) + ": " + line));
                         return CommandLine.ExitCode.USAGE;
                     }
                     if (failure instanceof CannotRunException cannot) {
@@ -110,7 +110,7 @@ public final class Commands {
                         return help;
                     }
                     CommandSpec command = last(parsed).commandSpec();
-                    check(command, file, mistakes);
+                    check(command, file, errors);
                     settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
                     return new CommandLine.RunLast().execute(parsed);
                 });
@@ -152,12 +152,12 @@ public final class Commands {
                 .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, Section::render);
     }
 
-    /** Adds to the mistakes whatever the command line and the file contain that is not an option of the command. */
-    private static void check(CommandSpec command, ConfigFile file, Mistakes mistakes) {
+    /** Adds to the errors whatever the command line and the file contain that is not an option of the command. */
+    private static void check(CommandSpec command, ConfigFile file, ValidationErrors errors) {
         command.commandLine()
                 .getUnmatchedArguments()
-                .forEach(given -> mistakes.unknown(given, "one of the options that --help lists"));
-        file.check(command.options().stream().map(Settings::key).collect(Collectors.toSet()), mistakes);
+                .forEach(given -> errors.unknown(given, "one of the options that --help lists"));
+        file.check(command.options().stream().map(Settings::key).collect(Collectors.toSet()), errors);
     }
 
     private static ParseResult last(ParseResult parsed) {

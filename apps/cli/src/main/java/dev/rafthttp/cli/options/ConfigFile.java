@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -45,9 +45,9 @@ final class ConfigFile {
     /**
      * Reads the file that the command line or the environment names; {@link #NONE} if they name none.
      *
-     * @param mistakes gets what is wrong with it
+     * @param errors gets what is wrong with it
      */
-    static ConfigFile ofCommandLine(String[] args, Map<String, String> environment, Mistakes mistakes) {
+    static ConfigFile ofCommandLine(String[] args, Map<String, String> environment, ValidationErrors errors) {
         String name = Settings.value(environment, OPTION.substring(2));
         for (int i = 0; i < args.length; i++) {
             if (args[i].startsWith(OPTION + "=")) {
@@ -56,35 +56,35 @@ final class ConfigFile {
                 name = args[i + 1];
             }
         }
-        return name == null ? NONE : read(name, mistakes);
+        return name == null ? NONE : read(name, errors);
     }
 
     /**
      * Reads a file. Its values are text, as written there, because a type would change some: 1.10 would become 1.1, and
      * 010 would become 8.
      *
-     * @param mistakes gets what is wrong with it. If it is not YAML, the result is {@link #NONE}.
+     * @param errors gets what is wrong with it. If it is not YAML, the result is {@link #NONE}.
      */
-    static ConfigFile read(String name, Mistakes mistakes) {
+    static ConfigFile read(String name, ValidationErrors errors) {
         try (Reader reader = Files.newBufferedReader(Path.of(name))) {
-            return parse(name, reader, mistakes);
+            return parse(name, reader, errors);
         } catch (IOException | InvalidPathException e) {
-            mistakes.add(OPTION, name, "a file that can be read, not " + e);
+            errors.add(OPTION, name, "a file that can be read, not " + e);
             return NONE;
         }
     }
 
-    /** Reads what a file holds; its name is for the mistakes. */
-    static ConfigFile parse(String name, Reader reader, Mistakes mistakes) {
+    /** Reads what a file holds; its name is for the errors. */
+    static ConfigFile parse(String name, Reader reader, ValidationErrors errors) {
         Node content;
         try {
             content = new Yaml().compose(reader);
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
-            mistakes.add(OPTION, name, "a YAML file, not one with a line " + line + " where " + e.getProblem());
+            errors.add(OPTION, name, "a YAML file, not one with a line " + line + " where " + e.getProblem());
             return NONE;
         } catch (YAMLException e) {
-            mistakes.add(
+            errors.add(
                     OPTION,
                     name,
                     "a YAML file, not one where "
@@ -95,23 +95,23 @@ final class ConfigFile {
             return NONE;
         }
         if (!(content instanceof MappingNode map)) {
-            mistakes.add(OPTION, name, "a YAML file of \"option: value\" lines");
+            errors.add(OPTION, name, "a YAML file of \"option: value\" lines");
             return NONE;
         }
         ConfigFile file = new ConfigFile(name, new LinkedHashMap<>(), new LinkedHashMap<>());
-        map.getValue().forEach(each -> file.take(each.getKeyNode(), each.getValueNode(), mistakes));
+        map.getValue().forEach(each -> file.take(each.getKeyNode(), each.getValueNode(), errors));
         return file;
     }
 
-    private void take(Node keyNode, Node valueNode, Mistakes mistakes) {
+    private void take(Node keyNode, Node valueNode, ValidationErrors errors) {
         if (!(keyNode instanceof ScalarNode scalar)) {
-            mistakes.add(OPTION, name, "options as keys, but line " + line(keyNode) + " has a list or a map as a key");
+            errors.add(OPTION, name, "options as keys, but line " + line(keyNode) + " has a list or a map as a key");
             return;
         }
         String key = scalar.getValue();
         Integer before = lines.putIfAbsent(key, line(keyNode));
         if (before != null) {
-            mistakes.add(
+            errors.add(
                     OPTION,
                     name,
                     "each key once, but line " + line(keyNode) + " has " + key + " again, after line " + before);
@@ -121,7 +121,7 @@ final class ConfigFile {
         List<String> texts = new ArrayList<>();
         for (Node part : parts) {
             if (!(part instanceof ScalarNode value)) {
-                mistakes.add(
+                errors.add(
                         OPTION,
                         name,
                         "a value or a list of values for " + key + ", but line " + line(part) + " has a "
@@ -146,11 +146,11 @@ final class ConfigFile {
         return values.get(key);
     }
 
-    /** Adds the keys that are not options to the mistakes. */
-    void check(Set<String> known, Mistakes mistakes) {
+    /** Adds the keys that are not options to the errors. */
+    void check(Set<String> known, ValidationErrors errors) {
         lines.forEach((key, line) -> {
             if (!known.contains(key)) {
-                mistakes.add(
+                errors.add(
                         OPTION,
                         name,
                         "keys that are options of this command, which " + key + " in line " + line + " is not");

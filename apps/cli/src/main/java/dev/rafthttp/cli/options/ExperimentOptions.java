@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -24,10 +24,10 @@ public final class ExperimentOptions {
             description = "let PUT /v1/faults lose, delay, repeat and reorder messages on purpose (default false)")
     public @Nullable String enableFaults;
 
-    /** Reads the options. Wrong ones are added to the mistakes. */
-    public Experiment check(Mistakes mistakes) {
+    /** Reads the options. Wrong ones are added to the errors. */
+    public Experiment check(ValidationErrors errors) {
         return new Experiment(
-                Values.truth(Experiment.CHECK_SAFETY, checkSafety, mistakes).orElse(false),
-                Values.truth(Experiment.ENABLE_FAULTS, enableFaults, mistakes).orElse(false));
+                Values.truth(Experiment.CHECK_SAFETY, checkSafety, errors).orElse(false),
+                Values.truth(Experiment.ENABLE_FAULTS, enableFaults, errors).orElse(false));
     }
 }

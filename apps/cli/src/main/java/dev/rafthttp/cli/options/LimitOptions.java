@@ -1,10 +1,10 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.Values;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +24,7 @@ public final class LimitOptions {
 
     static final String MAX_CONNECTIONS = "--max-connections";
     static final String MAX_MEMBER_CONNECTIONS = "--max-member-connections";
-    static final String REQUEST_HEAD_TIMEOUT = "--request-head-timeout";
+    static final String REQUEST_HEADER_TIMEOUT = "--request-header-timeout";
     static final String MIN_BODY_RATE = "--min-body-rate";
     static final String MAX_REQUEST_RATE = "--max-request-rate";
 
@@ -75,8 +75,9 @@ public final class LimitOptions {
     @Option(
             names = MAX_CONNECTIONS,
             paramLabel = "NUMBER",
-            description = "the most connections of peers and strangers to one member; strangers may have a quarter"
-                    + " (default 4096, or half of the files that the process may open)")
+            description =
+                    "the most connections of peers and unauthenticated clients to one member; unauthenticated clients may have a quarter"
+                            + " (default 4096, or half of the files that the process may open)")
     public @Nullable String connections;
 
     @Option(
@@ -86,7 +87,7 @@ public final class LimitOptions {
     public @Nullable String memberConnections;
 
     @Option(
-            names = REQUEST_HEAD_TIMEOUT,
+            names = REQUEST_HEADER_TIMEOUT,
             paramLabel = "TIME",
             description = "how long the head of a peer's request may take (default 10s)")
     public @Nullable String headTimeout;
@@ -107,8 +108,9 @@ public final class LimitOptions {
     @Option(
             names = MAX_REQUEST_RATE,
             paramLabel = "NUMBER",
-            description = "the most requests per second of one peer, and of the strangers at one address; further ones"
-                    + " have to wait; 0 for no limit (default 100)")
+            description =
+                    "the most requests per second of one peer, and of the unauthenticated clients at one address; further ones"
+                            + " have to wait; 0 for no limit (default 100)")
     public @Nullable String requestRate;
 
     @Option(
@@ -130,31 +132,31 @@ public final class LimitOptions {
             description = "the most peers or members that the HTTP API accepts (default 256)")
     public @Nullable String peers;
 
-    /** Reads the limits; wrong ones are added to the mistakes. */
-    public Limits check(Mistakes mistakes) {
-        return withAccess(check(Runtime.getRuntime().maxMemory(), mistakes), mistakes);
+    /** Reads the limits; wrong ones are added to the errors. */
+    public Limits check(ValidationErrors errors) {
+        return withAccess(check(Runtime.getRuntime().maxMemory(), errors), errors);
     }
 
     /**
      * Reads a size in bytes, or with a unit.
      *
-     * @param otherwise if the option is not given, or is a mistake
+     * @param otherwise if the option is not given, or is an error
      */
-    public static long size(String option, @Nullable String text, long otherwise, Mistakes mistakes) {
-        return size(option, text, otherwise, Long.MAX_VALUE, mistakes);
+    public static long size(String option, @Nullable String text, long otherwise, ValidationErrors errors) {
+        return size(option, text, otherwise, Long.MAX_VALUE, errors);
     }
 
     /** @param heapBytes the most that the heap may grow to */
-    HeapLimits check(long heapBytes, Mistakes mistakes) {
+    HeapLimits check(long heapBytes, ValidationErrors errors) {
         HeapLimits defaults = HeapLimits.of(heapBytes);
         long mostMessage = Math.min(MAX_MESSAGE, heapBytes);
         HeapLimits limits = new HeapLimits(
-                (int) size(MAX_MESSAGE_BYTES, message, defaults.messageBytes(), mostMessage, mistakes),
-                (int) size(MAX_POST_BYTES, post, defaults.postBytes(), mostMessage, mistakes),
-                (int) size(MAX_QUEUE_BYTES, queue, defaults.queueBytes(), mostMessage, mistakes),
-                size(MAX_RECEIVE_BYTES, receive, defaults.receiveBytes(), heapBytes, mistakes));
-        checkShare(MAX_MESSAGE_BYTES, limits.messageBytes(), 2, limits.receiveBytes(), mistakes);
-        checkShare(MAX_POST_BYTES, limits.postBytes(), 4, limits.receiveBytes(), mistakes);
+                (int) size(MAX_MESSAGE_BYTES, message, defaults.messageBytes(), mostMessage, errors),
+                (int) size(MAX_POST_BYTES, post, defaults.postBytes(), mostMessage, errors),
+                (int) size(MAX_QUEUE_BYTES, queue, defaults.queueBytes(), mostMessage, errors),
+                size(MAX_RECEIVE_BYTES, receive, defaults.receiveBytes(), heapBytes, errors));
+        checkShare(MAX_MESSAGE_BYTES, limits.messageBytes(), 2, limits.receiveBytes(), errors);
+        checkShare(MAX_POST_BYTES, limits.postBytes(), 4, limits.receiveBytes(), errors);
         return limits;
     }
 
@@ -162,9 +164,9 @@ public final class LimitOptions {
      * Checks that the largest message fits into what one peer may use, which is half of the limit for receiving. A
      * larger message would be refused each time. A post needs its size twice.
      */
-    private static void checkShare(String option, long bytes, int times, long receiveBytes, Mistakes mistakes) {
+    private static void checkShare(String option, long bytes, int times, long receiveBytes, ValidationErrors errors) {
         if (bytes * times > receiveBytes) {
-            mistakes.add(
+            errors.add(
                     option,
                     Long.toString(bytes),
                     "at most " + receiveBytes / times + " bytes, a "
@@ -173,7 +175,7 @@ public final class LimitOptions {
         }
     }
 
-    private static long size(String option, @Nullable String text, long otherwise, long most, Mistakes mistakes) {
+    private static long size(String option, @Nullable String text, long otherwise, long most, ValidationErrors errors) {
         if (text == null) {
             return otherwise;
         }
@@ -185,7 +187,7 @@ public final class LimitOptions {
                 return number * unit;
             }
         }
-        mistakes.add(
+        errors.add(
                 option,
                 text,
                 "bytes, or a number with a unit, KiB, MiB or GiB, from " + MIN + " to " + most + " bytes"
@@ -193,23 +195,23 @@ public final class LimitOptions {
         return otherwise;
     }
 
-    private Limits withAccess(HeapLimits heap, Mistakes mistakes) {
+    private Limits withAccess(HeapLimits heap, ValidationErrors errors) {
         Limits usual = Limits.OF_JVM;
         return new Limits(
                 heap,
-                access(mistakes),
-                Values.duration(SLOW_DELAY, slowDelay, mistakes).orElse(usual.slowDelay()),
+                access(errors),
+                Values.duration(SLOW_DELAY, slowDelay, errors).orElse(usual.slowDelay()),
                 Values.number(
-                        MAX_NODE_CONNECTIONS, nodeConnections, 8, MOST_CONNECTIONS, usual.apiConnections(), mistakes),
-                Values.number(MAX_NODE_READERS, nodeReaders, 1, MOST_CONNECTIONS, usual.apiReaders(), mistakes),
-                Values.number(MAX_PEERS, peers, 1, MOST_CONNECTIONS, usual.peers(), mistakes),
+                        MAX_NODE_CONNECTIONS, nodeConnections, 8, MOST_CONNECTIONS, usual.apiConnections(), errors),
+                Values.number(MAX_NODE_READERS, nodeReaders, 1, MOST_CONNECTIONS, usual.apiReaders(), errors),
+                Values.number(MAX_PEERS, peers, 1, MOST_CONNECTIONS, usual.peers(), errors),
                 usual.snapshotBytes());
     }
 
-    private AccessLimits access(Mistakes mistakes) {
+    private AccessLimits access(ValidationErrors errors) {
         AccessLimits usual = AccessLimits.OF_JVM;
         Duration headTime =
-                Values.duration(REQUEST_HEAD_TIMEOUT, headTimeout, mistakes).orElse(usual.headTime());
+                Values.duration(REQUEST_HEADER_TIMEOUT, headTimeout, errors).orElse(usual.headTime());
         return new AccessLimits(
                 Values.number(
                         MAX_CONNECTIONS,
@@ -217,17 +219,16 @@ public final class LimitOptions {
                         AccessLimits.LEAST_CONNECTIONS,
                         MOST_CONNECTIONS,
                         usual.connections(),
-                        mistakes),
+                        errors),
                 Values.number(
                         MAX_MEMBER_CONNECTIONS,
                         memberConnections,
                         AccessLimits.LEAST_PER_MEMBER,
                         MOST_CONNECTIONS,
                         usual.connectionsPerMember(),
-                        mistakes),
+                        errors),
                 headTime,
-                Values.number(MIN_BODY_RATE, bodyRate, 0, MOST_BODY_RATE, usual.bodyBytesPerSecond(), mistakes),
-                Values.number(
-                        MAX_REQUEST_RATE, requestRate, 0, MOST_REQUEST_RATE, usual.requestsPerSecond(), mistakes));
+                Values.number(MIN_BODY_RATE, bodyRate, 0, MOST_BODY_RATE, usual.bodyBytesPerSecond(), errors),
+                Values.number(MAX_REQUEST_RATE, requestRate, 0, MOST_REQUEST_RATE, usual.requestsPerSecond(), errors));
     }
 }

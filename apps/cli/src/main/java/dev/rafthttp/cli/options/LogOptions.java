@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Option;
@@ -27,13 +27,13 @@ public final class LogOptions {
             description = "lowest level that is logged: error, warn, info, debug or trace (default info)")
     private String level;
 
-    /** Adds what is wrong to the mistakes. */
-    public Logs check(Mistakes mistakes) {
+    /** Adds what is wrong to the errors. */
+    public Logs check(ValidationErrors errors) {
         if (!FORMATS.contains(format)) {
-            mistakes.add(FORMAT, format, "text or json");
+            errors.add(FORMAT, format, "text or json");
         }
         if (!LEVELS.contains(level.toLowerCase(Locale.ROOT))) {
-            mistakes.add(LEVEL, level, "one of " + String.join(", ", LEVELS));
+            errors.add(LEVEL, level, "one of " + String.join(", ", LEVELS));
         }
         return new Logs(format.equals("json"), level);
     }

@@ -1,18 +1,18 @@
 package dev.rafthttp.cli.options;
 
-import ch.qos.logback.classic.spi.ThrowableProxy;
-import ch.qos.logback.classic.spi.LoggingEvent;
-import dev.rafthttp.admin.config.LogNames;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.util.DefaultJoranConfigurator;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
 import java.nio.charset.StandardCharsets;
@@ -179,7 +179,7 @@ public record Logs(boolean json, String level) {
 
     /**
      * Limits the warnings of each of Jetty's loggers, as this project limits its own. Jetty warns of every request with a bad
-     * or a second {@code Host}, and quotes it, so a stranger could fill the log. Any thread.
+     * or a second {@code Host}, and quotes it, so an unauthenticated client could fill the log. Any thread.
      */
     static final class JettyWarnings extends Filter<ILoggingEvent> {
         private final LongSupplier nanoTime;

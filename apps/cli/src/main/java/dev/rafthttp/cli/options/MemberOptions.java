@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Mistakes;
 import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.MemberId;
@@ -34,26 +34,26 @@ public final class MemberOptions extends ClusterOptions {
     }
 
     /**
-     * Derives the IDs, and adds what is wrong to the mistakes.
+     * Derives the IDs, and adds what is wrong to the errors.
      *
      * @param instead the options that may be given instead; added to the message that {@code --initial-cluster} is
      *     missing
      */
-    public Cluster check(String instead, Mistakes mistakes) {
-        Map<String, List<URI>> urls = NamedValues.peerUrls(INITIAL_CLUSTER, initialCluster, mistakes);
+    public Cluster check(String instead, ValidationErrors errors) {
+        Map<String, List<URI>> urls = NamedValues.peerUrls(INITIAL_CLUSTER, initialCluster, errors);
         if (names().isEmpty()) {
-            mistakes.missing(INITIAL_CLUSTER, "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member" + instead);
+            errors.missing(INITIAL_CLUSTER, "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member" + instead);
         }
         if (name == null) {
-            mistakes.missing(NAME, "a name in " + INITIAL_CLUSTER);
+            errors.missing(NAME, "a name in " + INITIAL_CLUSTER);
         } else if (!names().isEmpty() && !names().contains(name)) {
-            mistakes.add(NAME, name, "a name in " + INITIAL_CLUSTER);
+            errors.add(NAME, name, "a name in " + INITIAL_CLUSTER);
         }
         Map<String, MemberId> ids = new LinkedHashMap<>();
         urls.forEach((each, of) -> {
             MemberId id = ClusterIdentity.memberId(of, token);
             if (ids.containsValue(id)) {
-                mistakes.add(INITIAL_CLUSTER, each + "=" + of, "URLs that no other member has");
+                errors.add(INITIAL_CLUSTER, each + "=" + of, "URLs that no other member has");
             }
             ids.put(each, id);
         });

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Mistakes;
 import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.ValidationErrors;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +29,7 @@ public final class NamedValues {
      * @return names and values in the order they were given, without the wrong ones
      */
     public static <T> Map<String, List<T>> parse(
-            String option, @Nullable String text, Function<String, T> value, String expected, Mistakes mistakes) {
+            String option, @Nullable String text, Function<String, T> value, String expected, ValidationErrors errors) {
         if (text == null || text.isBlank()) {
             return Map.of();
         }
@@ -38,14 +38,14 @@ public final class NamedValues {
             int equals = part.indexOf('=');
             String name = part.substring(0, Math.max(equals, 0)).strip();
             if (name.isEmpty()) {
-                mistakes.add(option, part.strip(), "NAME=" + expected);
+                errors.add(option, part.strip(), "NAME=" + expected);
                 continue;
             }
             try {
                 T parsed = value.apply(part.substring(equals + 1).strip());
                 values.computeIfAbsent(name, any -> new ArrayList<>()).add(parsed);
             } catch (IllegalArgumentException e) {
-                mistakes.add(option, part.strip(), name + "=" + expected, String.valueOf(e.getMessage()));
+                errors.add(option, part.strip(), name + "=" + expected, String.valueOf(e.getMessage()));
             }
         }
         return Collections.unmodifiableMap(values);
@@ -68,11 +68,11 @@ public final class NamedValues {
 
     /** Reads an option in which each name may occur only once. */
     public static <T> Map<String, T> parseSingle(
-            String option, @Nullable String text, Function<String, T> value, String expected, Mistakes mistakes) {
+            String option, @Nullable String text, Function<String, T> value, String expected, ValidationErrors errors) {
         Map<String, T> single = new LinkedHashMap<>();
-        parse(option, text, value, expected, mistakes).forEach((name, values) -> {
+        parse(option, text, value, expected, errors).forEach((name, values) -> {
             if (values.size() > 1) {
-                mistakes.add(option, String.valueOf(text), "the name " + name + " once");
+                errors.add(option, String.valueOf(text), "the name " + name + " once");
             }
             single.put(name, values.get(0));
         });
@@ -80,12 +80,12 @@ public final class NamedValues {
     }
 
     /** Reads an option whose values are {@code http://HOST:PORT} or {@code https://HOST:PORT}. */
-    public static Map<String, List<URI>> peerUrls(String option, @Nullable String text, Mistakes mistakes) {
-        return parse(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, mistakes);
+    public static Map<String, List<URI>> peerUrls(String option, @Nullable String text, ValidationErrors errors) {
+        return parse(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, errors);
     }
 
     /** The same, with one per name. */
-    public static Map<String, URI> singlePeerUrls(String option, @Nullable String text, Mistakes mistakes) {
-        return parseSingle(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, mistakes);
+    public static Map<String, URI> singlePeerUrls(String option, @Nullable String text, ValidationErrors errors) {
+        return parseSingle(option, text, HttpUrl::parsePeer, HttpUrl.EXPECTED_OF_PEER, errors);
     }
 }

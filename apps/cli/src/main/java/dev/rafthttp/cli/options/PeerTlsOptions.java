@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.admin.config.Mistakes;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
@@ -122,32 +122,33 @@ public final class PeerTlsOptions {
 
     /**
      * Reads the files, and checks that these options agree with each other and with the URLs. Adds what is wrong to the
-     * mistakes.
+     * errors.
      *
      * @param urls the URLs by the option that gives them. With TLS all of them must be https, without TLS none
      * @param names the names that people give to a member; asked whenever a certificate is compared
      * @return empty if TLS is not used, or something is wrong
      */
-    public Optional<PeerTls> check(Map<String, List<URI>> urls, Function<MemberId, String> names, Mistakes mistakes) {
-        Optional<Boolean> auth = Values.truth(CLIENT_CERT_AUTH, clientCertAuth, mistakes);
+    public Optional<PeerTls> check(
+            Map<String, List<URI>> urls, Function<MemberId, String> names, ValidationErrors errors) {
+        Optional<Boolean> auth = Values.truth(CLIENT_CERT_AUTH, clientCertAuth, errors);
         boolean asksPeers = auth.orElse(false);
         boolean mayAskPeers = asksPeers || auth.isEmpty() && clientCertAuth != null;
-        AllowedPeers allowed = allowed(mayAskPeers, mistakes);
-        MemberBinding binding = binding(mayAskPeers, names, mistakes);
-        Duration within = renewal(mistakes);
+        AllowedPeers allowed = allowed(mayAskPeers, errors);
+        MemberBinding binding = binding(mayAskPeers, names, errors);
+        Duration within = renewal(errors);
         Optional<String> reason = reason(asksPeers);
-        urls.forEach((option, named) -> checkSchemes(option, named, reason.isPresent(), mistakes));
+        urls.forEach((option, named) -> checkSchemes(option, named, reason.isPresent(), errors));
         if (reason.isEmpty()) {
             return Optional.empty();
         }
-        Optional<Path> certificate = required(CERT_FILE, certFile, TlsFile.CERTIFICATE, reason.get(), mistakes);
-        Optional<Path> key = required(KEY_FILE, keyFile, TlsFile.KEY, reason.get(), mistakes);
+        Optional<Path> certificate = required(CERT_FILE, certFile, TlsFile.CERTIFICATE, reason.get(), errors);
+        Optional<Path> key = required(KEY_FILE, keyFile, TlsFile.KEY, reason.get(), errors);
         Optional<Path> trusted = asksPeers
-                ? required(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, CLIENT_CERT_AUTH, mistakes)
-                : path(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, mistakes);
-        Optional<Path> revoked = path(CRL_FILE, crlFile, TlsFile.CRL, mistakes);
+                ? required(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, CLIENT_CERT_AUTH, errors)
+                : path(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, errors);
+        Optional<Path> revoked = path(CRL_FILE, crlFile, TlsFile.CRL, errors);
         TlsProtocol protocol = new ProtocolOptions(MIN_VERSION, MAX_VERSION, CIPHER_SUITES)
-                .read(minVersion, maxVersion, cipherSuites, mistakes);
+                .read(minVersion, maxVersion, cipherSuites, errors);
         if (certificate.isEmpty() || key.isEmpty()) {
             return Optional.empty();
         }
@@ -162,31 +163,31 @@ public final class PeerTlsOptions {
                 binding,
                 protocol,
                 within);
-        tls.mistakes().forEach(mistake -> add(mistake, mistakes));
+        tls.errors().forEach(error -> add(error, errors));
         return Optional.of(tls);
     }
 
-    /** @return the default if there is a mistake */
-    private Duration renewal(Mistakes mistakes) {
+    /** @return the default if there is an error */
+    private Duration renewal(ValidationErrors errors) {
         if (renewal != null && certFile == null) {
-            mistakes.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
+            errors.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
             return PeerTls.USUAL_RENEWAL;
         }
-        return Values.duration(RENEWAL, renewal, mistakes).orElse(PeerTls.USUAL_RENEWAL);
+        return Values.duration(RENEWAL, renewal, errors).orElse(PeerTls.USUAL_RENEWAL);
     }
 
-    /** The peers that the options allow. A list that has a mistake counts as not given. */
-    private AllowedPeers allowed(boolean asksPeers, Mistakes mistakes) {
-        List<String> names = list(
-                ALLOWED_CN, allowedCn, "CNs, of 1 character or more each, with commas between", asksPeers, mistakes);
+    /** The peers that the options allow. A list that has an error counts as not given. */
+    private AllowedPeers allowed(boolean asksPeers, ValidationErrors errors) {
+        List<String> names =
+                list(ALLOWED_CN, allowedCn, "CNs, of 1 character or more each, with commas between", asksPeers, errors);
         List<String> hosts = list(
                 ALLOWED_HOSTNAME,
                 allowedHostname,
                 "host names or IP addresses, with commas between",
                 asksPeers,
-                mistakes);
+                errors);
         if (allowedCn != null && allowedHostname != null) {
-            mistakes.add(
+            errors.add(
                     ALLOWED_HOSTNAME,
                     allowedHostname,
                     "nothing, since there is " + ALLOWED_CN + " \"" + allowedCn + "\"");
@@ -195,10 +196,10 @@ public final class PeerTlsOptions {
         return new AllowedPeers(names, hosts);
     }
 
-    /** @return the default if there is a mistake */
-    private MemberBinding binding(boolean asksPeers, Function<MemberId, String> names, Mistakes mistakes) {
+    /** @return the default if there is an error */
+    private MemberBinding binding(boolean asksPeers, Function<MemberId, String> names, ValidationErrors errors) {
         String expected = "names with " + MemberBinding.PLACEHOLDERS + " in each, with commas between, or " + ANY;
-        List<String> templates = list(MEMBER_NAME, memberName, expected, asksPeers, mistakes);
+        List<String> templates = list(MEMBER_NAME, memberName, expected, asksPeers, errors);
         if (templates.isEmpty()) {
             return MemberBinding.BY_HOST;
         }
@@ -208,24 +209,24 @@ public final class PeerTlsOptions {
         try {
             return MemberBinding.byName(templates, names);
         } catch (IllegalArgumentException e) {
-            mistakes.add(MEMBER_NAME, String.valueOf(memberName), expected);
+            errors.add(MEMBER_NAME, String.valueOf(memberName), expected);
             return MemberBinding.BY_HOST;
         }
     }
 
     private static List<String> list(
-            String option, @Nullable String value, String expected, boolean asksPeers, Mistakes mistakes) {
+            String option, @Nullable String value, String expected, boolean asksPeers, ValidationErrors errors) {
         if (value == null) {
             return List.of();
         }
         if (!asksPeers) {
-            mistakes.add(option, value, "nothing, or else " + CLIENT_CERT_AUTH);
+            errors.add(option, value, "nothing, or else " + CLIENT_CERT_AUTH);
             return List.of();
         }
         List<String> entries =
                 Stream.of(value.split(",", -1)).map(String::strip).toList();
         if (entries.contains("")) {
-            mistakes.add(option, value, expected);
+            errors.add(option, value, expected);
             return List.of();
         }
         return entries;
@@ -246,38 +247,37 @@ public final class PeerTlsOptions {
                 .findFirst();
     }
 
-    private static void checkSchemes(String option, List<URI> urls, boolean tls, Mistakes mistakes) {
+    private static void checkSchemes(String option, List<URI> urls, boolean tls, ValidationErrors errors) {
         String scheme = tls ? "https" : "http";
         String expected =
                 tls ? "https, since there is " + CERT_FILE : "http, or else " + CERT_FILE + " and " + KEY_FILE;
         for (URI url : urls) {
             if (!url.getScheme().equals(scheme)) {
-                mistakes.add(option, url.toString(), expected);
+                errors.add(option, url.toString(), expected);
             }
         }
     }
 
     private static Optional<Path> required(
-            String option, @Nullable String value, TlsFile file, String since, Mistakes mistakes) {
+            String option, @Nullable String value, TlsFile file, String since, ValidationErrors errors) {
         if (value == null) {
-            mistakes.missing(option, file.expected() + ", since there is " + since);
+            errors.missing(option, file.expected() + ", since there is " + since);
         }
-        return path(option, value, file, mistakes);
+        return path(option, value, file, errors);
     }
 
-    private static Optional<Path> path(String option, @Nullable String value, TlsFile file, Mistakes mistakes) {
-        return Values.path(option, value, file.expected(), mistakes);
+    private static Optional<Path> path(String option, @Nullable String value, TlsFile file, ValidationErrors errors) {
+        return Values.path(option, value, file.expected(), errors);
     }
 
-    private static void add(TlsMistake mistake, Mistakes mistakes) {
-        String option = switch (mistake.file()) {
+    private static void add(TlsMistake error, ValidationErrors errors) {
+        String option = switch (error.file()) {
             case CERTIFICATE -> CERT_FILE;
             case KEY -> KEY_FILE;
             case TRUSTED_CA -> TRUSTED_CA_FILE;
             case CRL -> CRL_FILE;
         };
-        mistakes.add(
-                option, mistake.path().toString(), mistake.file().expected() + "; but the file " + mistake.problem());
+        errors.add(option, error.path().toString(), error.file().expected() + "; but the file " + error.problem());
     }
 
     /**
@@ -289,38 +289,37 @@ public final class PeerTlsOptions {
      */
     public record ProtocolOptions(String minOption, String maxOption, String suitesOption) {
         /**
-         * Reads their values, each null if it is not given. Adds what is wrong to the mistakes.
+         * Reads their values, each null if it is not given. Adds what is wrong to the errors.
          *
-         * @return all that is safe if there is a mistake
+         * @return all that is safe if there is an error
          */
         public TlsProtocol read(
                 @Nullable String minVersion,
                 @Nullable String maxVersion,
                 @Nullable String cipherSuites,
-                Mistakes mistakes) {
-            TlsVersion min = version(minOption, minVersion, TlsVersion.TLS_1_2, mistakes);
-            TlsVersion max = version(maxOption, maxVersion, TlsVersion.TLS_1_3, mistakes);
+                ValidationErrors errors) {
+            TlsVersion min = version(minOption, minVersion, TlsVersion.TLS_1_2, errors);
+            TlsVersion max = version(maxOption, maxVersion, TlsVersion.TLS_1_3, errors);
             if (min.compareTo(max) > 0) {
-                mistakes.add(minOption, min.toString(), "a version that is not newer than " + maxOption + " " + max);
+                errors.add(minOption, min.toString(), "a version that is not newer than " + maxOption + " " + max);
                 return TlsProtocol.ANY;
             }
-            List<String> suites = cipherSuites(cipherSuites, min, mistakes);
+            List<String> suites = cipherSuites(cipherSuites, min, errors);
             return new TlsProtocol(min, max, suites);
         }
 
         private static TlsVersion version(
-                String option, @Nullable String text, TlsVersion otherwise, Mistakes mistakes) {
-            return Values.parse(option, text, TlsVersion::parse, "TLS1.2 or TLS1.3", mistakes)
+                String option, @Nullable String text, TlsVersion otherwise, ValidationErrors errors) {
+            return Values.parse(option, text, TlsVersion::parse, "TLS1.2 or TLS1.3", errors)
                     .orElse(otherwise);
         }
 
-        private List<String> cipherSuites(@Nullable String cipherSuites, TlsVersion min, Mistakes mistakes) {
+        private List<String> cipherSuites(@Nullable String cipherSuites, TlsVersion min, ValidationErrors errors) {
             if (cipherSuites == null) {
                 return List.of();
             }
             if (min != TlsVersion.TLS_1_2) {
-                mistakes.add(
-                        suitesOption, cipherSuites, "nothing, since they are for TLS1.2, and there is " + minOption);
+                errors.add(suitesOption, cipherSuites, "nothing, since they are for TLS1.2, and there is " + minOption);
                 return List.of();
             }
             List<String> known = new ArrayList<>();
@@ -328,7 +327,7 @@ public final class PeerTlsOptions {
                 if (TlsProtocol.isOfTls12(suite.strip())) {
                     known.add(suite.strip());
                 } else {
-                    mistakes.add(
+                    errors.add(
                             suitesOption,
                             suite.strip(),
                             "a cipher suite of TLS1.2 that this JVM speaks, as in TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");

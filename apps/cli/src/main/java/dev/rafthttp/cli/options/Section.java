@@ -66,7 +66,7 @@ enum Section {
             LimitOptions.MAX_RECEIVE_BYTES,
             LimitOptions.MAX_CONNECTIONS,
             LimitOptions.MAX_MEMBER_CONNECTIONS,
-            LimitOptions.REQUEST_HEAD_TIMEOUT,
+            LimitOptions.REQUEST_HEADER_TIMEOUT,
             LimitOptions.MIN_BODY_RATE,
             LimitOptions.SLOW_DELAY,
             "--max-snapshot-dir-bytes",

@@ -1,11 +1,9 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.admin.config.WrongOptionsException;
-import dev.rafthttp.admin.config.Mistakes;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.CannotRunException;
-import java.time.Duration;
+import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -17,18 +15,18 @@ import picocli.CommandLine.Mixin;
 public abstract class ServiceCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceCommand.class);
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final CountDownLatch stop;
 
     @Mixin
     private LogOptions log;
 
     /**
-     * @param mistakes the mistakes found so far
+     * @param errors the errors found so far
      * @param stop ends the command when it is counted down
      */
-    protected ServiceCommand(Mistakes mistakes, CountDownLatch stop) {
-        this.mistakes = mistakes;
+    protected ServiceCommand(ValidationErrors errors, CountDownLatch stop) {
+        this.errors = errors;
         this.stop = stop;
     }
 
@@ -37,15 +35,15 @@ public abstract class ServiceCommand implements Callable<Integer> {
      *
      * @param names gets the names that the options give to members
      * @return makes the service according to the options, or throws a CannotRunException
-     * @throws WrongOptionsException if there is any mistake
+     * @throws ValidationException if there is any error
      */
-    protected abstract Supplier<Service> check(Mistakes found, LogNames names);
+    protected abstract Supplier<Service> check(ValidationErrors found, LogNames names);
 
     @Override
     public final Integer call() throws InterruptedException {
-        Logs logs = log.check(mistakes);
+        Logs logs = log.check(errors);
         LogNames names = new LogNames();
-        Supplier<Service> checked = check(mistakes, names);
+        Supplier<Service> checked = check(errors, names);
         logs.apply(names);
         Service service = checked.get();
         try (service) {

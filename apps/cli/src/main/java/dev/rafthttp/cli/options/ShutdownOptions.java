@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.admin.config.Mistakes;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
@@ -16,8 +16,8 @@ public final class ShutdownOptions {
             description = "how long messages and requests in progress may take at the end (default 5s)")
     public String grace = "";
 
-    /** Reads the option; a wrong value is added to the mistakes. */
-    public Duration check(Mistakes mistakes) {
-        return Values.duration(GRACE, grace, mistakes).orElse(Duration.ZERO);
+    /** Reads the option; a wrong value is added to the errors. */
+    public Duration check(ValidationErrors errors) {
+        return Values.duration(GRACE, grace, errors).orElse(Duration.ZERO);
     }
 }

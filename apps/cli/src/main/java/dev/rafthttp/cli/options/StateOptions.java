@@ -1,8 +1,8 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.admin.config.Mistakes;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +18,8 @@ public final class StateOptions {
                             + " ./ID.rafthttp/relay of a relay; ID is the member's or, without --local, the cluster's)")
     public @Nullable String stateDir;
 
-    /** Reads the folder; empty if none is given, or a wrong one, which is added to the mistakes. */
-    public Optional<Path> check(Mistakes mistakes) {
-        return Values.path(Folders.STATE_DIR, stateDir, "a folder", mistakes);
+    /** Reads the folder; empty if none is given, or a wrong one, which is added to the errors. */
+    public Optional<Path> check(ValidationErrors errors) {
+        return Values.path(Folders.STATE_DIR, stateDir, "a folder", errors);
     }
 }

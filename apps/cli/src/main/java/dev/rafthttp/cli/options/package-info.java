@@ -1,5 +1,5 @@
 /**
- * What all commands share: common options, where their values come from, how they are checked, how mistakes are
+ * What all commands share: common options, where their values come from, how they are checked, how errors are
  * reported, and the log.
  */
 @NullMarked

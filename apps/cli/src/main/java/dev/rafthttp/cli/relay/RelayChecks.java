@@ -1,24 +1,24 @@
 package dev.rafthttp.cli.relay;
 
-import dev.rafthttp.relay.RelayOptions;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.ClusterIdentity;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.cli.options.ClusterOptions;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.runtime.TokenFile;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.cli.options.ClusterOptions;
+import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.ClusterIdentity;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
@@ -33,52 +33,52 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the relay's options, each alone and all together, and reports every mistake. Used once. */
+/** Checks the relay's options, each alone and all together, and reports every error. Used once. */
 final class RelayChecks {
     private final RelayFlags flags;
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final LogNames called;
     private final Set<String> names;
-    private final Map<String, List<URI>> fronts;
+    private final Map<String, List<URI>> frontends;
     private final Map<String, URI> targets;
     private final Map<String, URI> uplinks;
     private final Map<String, MemberId> givenIds;
 
     /** @param called what members are called, once the relay runs */
-    RelayChecks(RelayFlags flags, Mistakes mistakes, LogNames called) {
+    RelayChecks(RelayFlags flags, ValidationErrors errors, LogNames called) {
         this.flags = flags;
-        this.mistakes = mistakes;
+        this.errors = errors;
         this.called = called;
         this.names = flags.cluster.names();
-        this.fronts = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, mistakes);
-        this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.targets, mistakes);
-        this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.uplinks, mistakes);
+        this.frontends = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, errors);
+        this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.targets, errors);
+        this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.uplinks, errors);
         this.givenIds =
-                NamedValues.parseSingle(RelayFlags.MEMBER_IDS, flags.memberIds, MemberId::parse, Values.ID, mistakes);
+                NamedValues.parseSingle(RelayFlags.MEMBER_IDS, flags.memberIds, MemberId::parse, Values.ID, errors);
     }
 
-    /** @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake */
+    /** @throws dev.rafthttp.admin.config.ValidationException if there is any error */
     RelayOptions conclude() {
         if (names.isEmpty()) {
-            mistakes.missing(ClusterOptions.INITIAL_CLUSTER, "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member");
+            errors.missing(ClusterOptions.INITIAL_CLUSTER, "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member");
         } else {
             checkForm();
             checkNames();
         }
-        Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.listenUplink, mistakes);
-        Optional<URI> listenNode = flags.api.address(mistakes);
-        Optional<TokenFile> token = flags.api.token(mistakes);
-        Optional<PeerTls> nodeTls = flags.api.tls(listenNode, mistakes);
+        Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.listenUplink, errors);
+        Optional<URI> listenNode = flags.api.address(errors);
+        Optional<TokenFile> token = flags.api.token(errors);
+        Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
         checkPlaces(listenUplink, listenNode);
-        Optional<PeerTls> tls = flags.tls.check(urls(listenUplink), called::of, mistakes);
+        Optional<PeerTls> tls = flags.tls.check(urls(listenUplink), called::of, errors);
         Optional<ClusterId> cluster = clusterId();
-        Duration grace = flags.shutdown.check(mistakes);
-        Optional<Path> stateDir = flags.state.check(mistakes);
-        Limits limits = flags.limits.check(mistakes);
-        Experiment experiment = flags.experiment.check(mistakes);
-        Map<String, MemberId> ids = mistakes.isEmpty() ? ids() : Map.of();
-        Optional<FaultScript> script = mistakes.isEmpty() ? script(ids) : Optional.empty();
-        mistakes.throwIfAny();
+        Duration grace = flags.shutdown.check(errors);
+        Optional<Path> stateDir = flags.state.check(errors);
+        Limits limits = flags.limits.check(errors);
+        Experiment experiment = flags.experiment.check(errors);
+        Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
+        Optional<FaultScript> script = errors.isEmpty() ? script(ids) : Optional.empty();
+        errors.throwIfAny();
         Optional<MemberId> local = Optional.ofNullable(flags.local).map(ids::get);
         Topology topology = new Topology(
                 cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())), local, listenUplink, tls);
@@ -99,7 +99,7 @@ final class RelayChecks {
     private void checkForm() {
         if (flags.local == null) {
             if (flags.listenUplink != null || flags.uplinks != null) {
-                mistakes.missing(
+                errors.missing(
                         RelayFlags.LOCAL,
                         "a name in " + ClusterOptions.INITIAL_CLUSTER + ", since there is "
                                 + (flags.uplinks == null ? RelayFlags.LISTEN_UPLINK : RelayFlags.UPLINKS));
@@ -109,12 +109,11 @@ final class RelayChecks {
             return;
         }
         if (!names.contains(flags.local)) {
-            mistakes.add(RelayFlags.LOCAL, flags.local, "a name in " + ClusterOptions.INITIAL_CLUSTER);
+            errors.add(RelayFlags.LOCAL, flags.local, "a name in " + ClusterOptions.INITIAL_CLUSTER);
             return;
         }
         if (flags.listenUplink == null) {
-            mistakes.missing(
-                    RelayFlags.LISTEN_UPLINK, HttpUrl.EXPECTED_OF_PEER + ", since there is " + RelayFlags.LOCAL);
+            errors.missing(RelayFlags.LISTEN_UPLINK, HttpUrl.EXPECTED_OF_PEER + ", since there is " + RelayFlags.LOCAL);
         }
         require(RelayFlags.TARGETS, flags.targets, Set.of(flags.local));
         List<String> others = new ArrayList<>(names);
@@ -126,7 +125,7 @@ final class RelayChecks {
         Set<String> there = NamedValues.names(given);
         for (String name : required) {
             if (!there.contains(name)) {
-                mistakes.missing(option + " of " + name, name + "=" + HttpUrl.EXPECTED_OF_PEER);
+                errors.missing(option + " of " + name, name + "=" + HttpUrl.EXPECTED_OF_PEER);
             }
         }
     }
@@ -139,7 +138,7 @@ final class RelayChecks {
                 .forEach((option, given) -> {
                     for (String name : given) {
                         if (!names.contains(name)) {
-                            mistakes.add(option, name, "names in " + ClusterOptions.INITIAL_CLUSTER);
+                            errors.add(option, name, "names in " + ClusterOptions.INITIAL_CLUSTER);
                         }
                     }
                 });
@@ -150,7 +149,7 @@ final class RelayChecks {
         Map<String, List<URI>> urls = new LinkedHashMap<>();
         urls.put(
                 ClusterOptions.INITIAL_CLUSTER,
-                fronts.values().stream().flatMap(List::stream).toList());
+                frontends.values().stream().flatMap(List::stream).toList());
         urls.put(RelayFlags.TARGETS, List.copyOf(targets.values()));
         urls.put(RelayFlags.LISTEN_UPLINK, listenUplink.stream().toList());
         urls.put(RelayFlags.UPLINKS, List.copyOf(uplinks.values()));
@@ -162,7 +161,7 @@ final class RelayChecks {
         Map<URI, String> taken = new LinkedHashMap<>();
         listenNode.ifPresent(url -> taken.put(url, ApiOptions.LISTEN_NODE));
         listenUplink.ifPresent(url -> take(taken, url, RelayFlags.LISTEN_UPLINK));
-        fronts.forEach((name, urls) -> {
+        frontends.forEach((name, urls) -> {
             if (!name.equals(flags.local)) {
                 urls.forEach(url -> take(taken, url, ClusterOptions.INITIAL_CLUSTER));
             }
@@ -174,7 +173,7 @@ final class RelayChecks {
     private void take(Map<URI, String> taken, URI url, String option) {
         String other = taken.putIfAbsent(url, option);
         if (other != null) {
-            mistakes.add(option, url.toString(), "a URL that is not also in " + other + " or twice in this option");
+            errors.add(option, url.toString(), "a URL that is not also in " + other + " or twice in this option");
         }
     }
 
@@ -182,7 +181,7 @@ final class RelayChecks {
         taken.entrySet().stream()
                 .filter(listener -> Places.reaches(url, listener.getKey()))
                 .findFirst()
-                .ifPresent(listener -> mistakes.add(
+                .ifPresent(listener -> errors.add(
                         option,
                         name + "=" + url,
                         "a URL where the relay does not listen, as it does at " + listener.getKey() + " by "
@@ -192,20 +191,20 @@ final class RelayChecks {
     private Optional<ClusterId> clusterId() {
         if (flags.clusterId == null) {
             if (!givenIds.isEmpty()) {
-                mistakes.missing(RelayFlags.CLUSTER_ID, "the cluster's ID, since there is " + RelayFlags.MEMBER_IDS);
+                errors.missing(RelayFlags.CLUSTER_ID, "the cluster's ID, since there is " + RelayFlags.MEMBER_IDS);
             }
             return Optional.empty();
         }
-        return Values.clusterId(RelayFlags.CLUSTER_ID, flags.clusterId, mistakes);
+        return Values.clusterId(RelayFlags.CLUSTER_ID, flags.clusterId, errors);
     }
 
     private Map<String, MemberId> ids() {
         Map<String, MemberId> ids = new LinkedHashMap<>();
-        fronts.forEach((name, urls) -> {
+        frontends.forEach((name, urls) -> {
             MemberId given = givenIds.get(name);
             MemberId id = given == null ? ClusterIdentity.memberId(urls, flags.cluster.token) : given;
             if (ids.containsValue(id)) {
-                mistakes.add(RelayFlags.MEMBER_IDS, name + "=" + id, "an ID that no other member has");
+                errors.add(RelayFlags.MEMBER_IDS, name + "=" + id, "an ID that no other member has");
             }
             ids.put(name, id);
         });
@@ -214,13 +213,12 @@ final class RelayChecks {
 
     private Optional<FaultScript> script(Map<String, MemberId> ids) {
         String expected = "a file with a script for faults";
-        return Values.path(RelayFlags.FAULTS_SCRIPT, flags.faultsScript, expected, mistakes)
+        return Values.path(RelayFlags.FAULTS_SCRIPT, flags.faultsScript, expected, errors)
                 .flatMap(file -> {
                     try {
                         return Optional.of(FaultScript.read(file, name -> Optional.ofNullable(ids.get(name))));
                     } catch (IOException | IllegalArgumentException e) {
-                        mistakes.add(
-                                RelayFlags.FAULTS_SCRIPT, file.toString(), expected, String.valueOf(e.getMessage()));
+                        errors.add(RelayFlags.FAULTS_SCRIPT, file.toString(), expected, String.valueOf(e.getMessage()));
                         return Optional.empty();
                     }
                 });
@@ -230,7 +228,7 @@ final class RelayChecks {
         List<RelayMember> members = new ArrayList<>();
         ids.forEach((name, id) -> {
             URI nextHop = Objects.requireNonNull((topology.isDirect(id) ? targets : uplinks).get(name));
-            members.add(new RelayMember(id, name, fronts.getOrDefault(name, List.of()), nextHop));
+            members.add(new RelayMember(id, name, frontends.getOrDefault(name, List.of()), nextHop));
         });
         return members;
     }

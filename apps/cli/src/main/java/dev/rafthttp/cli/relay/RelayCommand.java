@@ -1,13 +1,13 @@
 package dev.rafthttp.cli.relay;
 
-import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.relay.ScriptedRelay;
-import dev.rafthttp.relay.RelayOptions;
-import dev.rafthttp.relay.Relay;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.ServiceCommand;
+import dev.rafthttp.relay.Relay;
+import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.ScriptedRelay;
 import java.io.PrintStream;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "relay",
         description =
-                "Stands between the members of an etcd cluster: on every front it is that member towards the others. It"
+                "Stands between the members of an etcd cluster: on every frontend it is that member towards the others. It"
                         + " decodes and counts every message, and passes everything on.",
         exitCodeList = {
             Commands.EXIT_0,
@@ -35,19 +35,19 @@ public final class RelayCommand extends ServiceCommand {
     private final CountDownLatch stop;
 
     /**
-     * @param mistakes the mistakes found so far
+     * @param errors the errors found so far
      * @param out gets the report of a script
      * @param stop ends the command when it is counted down
      */
-    public RelayCommand(Mistakes mistakes, PrintStream out, PrintStream err, CountDownLatch stop) {
-        super(mistakes, stop);
+    public RelayCommand(ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
+        super(errors, stop);
         this.out = out;
         this.err = err;
         this.stop = stop;
     }
 
     @Override
-    protected Supplier<Service> check(Mistakes found, LogNames names) {
+    protected Supplier<Service> check(ValidationErrors found, LogNames names) {
         RelayOptions options = new RelayChecks(flags, found, names).conclude();
         return () -> {
             Relay relay = new Relay(names, options);

@@ -1,12 +1,12 @@
 package dev.rafthttp.cli.relay;
 
+import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
+import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
-import dev.rafthttp.cli.options.ExperimentOptions;
-import dev.rafthttp.cli.options.ApiOptions;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

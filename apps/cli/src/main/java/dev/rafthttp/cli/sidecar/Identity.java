@@ -1,11 +1,11 @@
 package dev.rafthttp.cli.sidecar;
 
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.cli.options.MemberOptions;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.cli.options.NamedValues;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -25,18 +25,18 @@ record Identity(MemberId member, ClusterId cluster, Map<MemberId, List<URI>> mem
     private static final String BY_NAME = MemberOptions.NAME + " and " + MemberOptions.INITIAL_CLUSTER;
 
     /** Reads the options; empty if anything is wrong with them. */
-    static Optional<Identity> of(SidecarFlags flags, Mistakes mistakes) {
+    static Optional<Identity> of(SidecarFlags flags, ValidationErrors errors) {
         if (flags.memberId == null && flags.clusterId == null && flags.peers == null) {
-            return named(flags, mistakes);
+            return named(flags, errors);
         }
-        none(MemberOptions.NAME, flags.member.name, mistakes);
-        none(MemberOptions.INITIAL_CLUSTER, flags.member.initialCluster, mistakes);
-        return given(flags, mistakes);
+        none(MemberOptions.NAME, flags.member.name, errors);
+        none(MemberOptions.INITIAL_CLUSTER, flags.member.initialCluster, errors);
+        return given(flags, errors);
     }
 
-    private static void none(String option, @Nullable String value, Mistakes mistakes) {
+    private static void none(String option, @Nullable String value, ValidationErrors errors) {
         if (value != null) {
-            mistakes.add(
+            errors.add(
                     option,
                     value,
                     "nothing, since there is " + SidecarFlags.MEMBER_ID + ", " + SidecarFlags.CLUSTER_ID + " or "
@@ -44,10 +44,10 @@ record Identity(MemberId member, ClusterId cluster, Map<MemberId, List<URI>> mem
         }
     }
 
-    private static Optional<Identity> named(SidecarFlags flags, Mistakes mistakes) {
+    private static Optional<Identity> named(SidecarFlags flags, ValidationErrors errors) {
         MemberOptions.Cluster cluster = flags.member.check(
                 ", or " + SidecarFlags.MEMBER_ID + ", " + SidecarFlags.CLUSTER_ID + " and " + SidecarFlags.PEER,
-                mistakes);
+                errors);
         Map<MemberId, List<URI>> members = new LinkedHashMap<>();
         Map<MemberId, String> names = new LinkedHashMap<>();
         cluster.ids().forEach((name, id) -> {
@@ -58,23 +58,23 @@ record Identity(MemberId member, ClusterId cluster, Map<MemberId, List<URI>> mem
                 .map(self -> new Identity(self, cluster.id(), members, new MemberNames(names)));
     }
 
-    private static Optional<Identity> given(SidecarFlags flags, Mistakes mistakes) {
+    private static Optional<Identity> given(SidecarFlags flags, ValidationErrors errors) {
         String instead = ", or else " + BY_NAME;
         if (flags.memberId == null) {
-            mistakes.missing(SidecarFlags.MEMBER_ID, Values.ID + instead);
+            errors.missing(SidecarFlags.MEMBER_ID, Values.ID + instead);
         }
         if (flags.clusterId == null) {
-            mistakes.missing(SidecarFlags.CLUSTER_ID, Values.ID + instead);
+            errors.missing(SidecarFlags.CLUSTER_ID, Values.ID + instead);
         }
-        Optional<MemberId> self = Values.memberId(SidecarFlags.MEMBER_ID, flags.memberId, mistakes);
-        Optional<ClusterId> cluster = Values.clusterId(SidecarFlags.CLUSTER_ID, flags.clusterId, mistakes);
+        Optional<MemberId> self = Values.memberId(SidecarFlags.MEMBER_ID, flags.memberId, errors);
+        Optional<ClusterId> cluster = Values.clusterId(SidecarFlags.CLUSTER_ID, flags.clusterId, errors);
         Map<MemberId, List<URI>> members = new LinkedHashMap<>();
         String peers = flags.peers == null ? null : eachNamed(String.join(",", flags.peers));
-        NamedValues.peerUrls(SidecarFlags.PEER, peers, mistakes)
-                .forEach((hex, urls) -> Values.memberId(SidecarFlags.PEER, hex, mistakes)
+        NamedValues.peerUrls(SidecarFlags.PEER, peers, errors)
+                .forEach((hex, urls) -> Values.memberId(SidecarFlags.PEER, hex, errors)
                         .filter(id -> members.put(id, urls) != null)
-                        .ifPresent(id -> mistakes.add(SidecarFlags.PEER, hex, "an ID that no other member has")));
-        // A --peer with a mistake may be this member. Then its URLs are not also reported as missing.
+                        .ifPresent(id -> errors.add(SidecarFlags.PEER, hex, "an ID that no other member has")));
+        // A --peer with an error may be this member. Then its URLs are not also reported as missing.
         boolean isSelfKnown = self.filter(members::containsKey).isPresent();
         boolean isEachRead = members.size() == NamedValues.names(peers).size();
         return self.isPresent() && cluster.isPresent() && (isSelfKnown || isEachRead)

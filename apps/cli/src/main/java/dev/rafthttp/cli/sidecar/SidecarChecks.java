@@ -1,21 +1,21 @@
 package dev.rafthttp.cli.sidecar;
 
-import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.cli.options.LimitOptions;
+import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.member.UrlHost;
-import dev.rafthttp.admin.config.Folders;
-import dev.rafthttp.admin.config.HttpUrl;
-import dev.rafthttp.cli.options.LimitOptions;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.cli.options.MemberOptions;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.Places;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.runtime.TokenFile;
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TrustedCa;
@@ -28,58 +28,58 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks the sidecar's options, each alone and all together, and reports every mistake. Used once. */
+/** Checks the sidecar's options, each alone and all together, and reports every error. Used once. */
 public final class SidecarChecks {
     private final SidecarFlags flags;
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
 
-    public SidecarChecks(SidecarFlags flags, Mistakes mistakes) {
+    public SidecarChecks(SidecarFlags flags, ValidationErrors errors) {
         this.flags = flags;
-        this.mistakes = mistakes;
+        this.errors = errors;
     }
 
     /**
      * Makes the options of the sidecar.
      *
-     * @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake
+     * @throws dev.rafthttp.admin.config.ValidationException if there is any error
      */
     public SidecarOptions conclude() {
-        Optional<Identity> identity = Identity.of(flags, mistakes);
+        Optional<Identity> identity = Identity.of(flags, errors);
         List<URI> own = identity.map(who -> who.members().getOrDefault(who.member(), List.of()))
                 .orElse(List.of());
         List<URI> listenPeers = listenPeers(identity.isPresent(), own);
         Optional<Dialect> dialect = Values.parse(
-                SidecarFlags.PEER_DIALECT, flags.peerDialect, NodePeer::dialect, NodePeer.DIALECTS, mistakes);
+                SidecarFlags.PEER_DIALECT, flags.peerDialect, NodePeer::dialect, NodePeer.DIALECTS, errors);
         Optional<ServerVersion> version = Values.parse(
                 SidecarFlags.SERVER_VERSION,
                 flags.serverVersion,
                 ServerVersion::parse,
                 "major.minor.patch, as in 3.6.0",
-                mistakes);
-        Optional<URI> listenNode = flags.api.address(mistakes);
-        Optional<TokenFile> token = flags.api.token(mistakes);
-        Optional<PeerTls> nodeTls = flags.api.tls(listenNode, mistakes);
+                errors);
+        Optional<URI> listenNode = flags.api.address(errors);
+        Optional<TokenFile> token = flags.api.token(errors);
+        Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
         Optional<URI> callback = Values.parse(
                 SidecarFlags.CALLBACK_URL,
                 flags.callbackUrl,
                 SidecarChecks::callback,
                 "http(s)://HOST:PORT/PATH",
-                mistakes);
+                errors);
         Optional<TrustedCa> callbackCa = callbackCa(callback);
         checkPlaces(listenPeers, listenNode, callback);
         Optional<PeerTls> tls = flags.tls.check(
                 Map.of(optionOfListenPeers(), listenPeers),
                 id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
-                mistakes);
-        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.snapshotDir, "a folder", mistakes);
-        Optional<Path> state = flags.state.check(mistakes);
-        Duration grace = flags.shutdown.check(mistakes);
+                errors);
+        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.snapshotDir, "a folder", errors);
+        Optional<Path> state = flags.state.check(errors);
+        Duration grace = flags.shutdown.check(errors);
         Limits limits = flags.limits
-                .check(mistakes)
+                .check(errors)
                 .withSnapshotBytes(LimitOptions.size(
-                        SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.maxSnapshotDirBytes, Long.MAX_VALUE, mistakes));
-        Experiment experiment = flags.experiment.check(mistakes);
-        mistakes.throwIfAny();
+                        SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.maxSnapshotDirBytes, Long.MAX_VALUE, errors));
+        Experiment experiment = flags.experiment.check(errors);
+        errors.throwIfAny();
         Identity who = identity.orElseThrow();
         return new SidecarOptions(
                 who.member(),
@@ -116,7 +116,7 @@ public final class SidecarChecks {
     private List<URI> listenPeers(boolean isKnown, List<URI> own) {
         if (flags.listenPeerUrls == null) {
             if (own.isEmpty() && isKnown) {
-                mistakes.missing(
+                errors.missing(
                         SidecarFlags.LISTEN_PEER_URLS,
                         HttpUrl.EXPECTED_OF_PEER + ", or this member's own URLs in " + SidecarFlags.PEER);
             }
@@ -124,8 +124,7 @@ public final class SidecarChecks {
         }
         List<URI> urls = new ArrayList<>();
         for (String text : flags.listenPeerUrls.split(",", -1)) {
-            Values.peerUrl(SidecarFlags.LISTEN_PEER_URLS, text.strip(), mistakes)
-                    .ifPresent(urls::add);
+            Values.peerUrl(SidecarFlags.LISTEN_PEER_URLS, text.strip(), errors).ifPresent(urls::add);
         }
         return urls;
     }
@@ -141,13 +140,13 @@ public final class SidecarChecks {
         String file = flags.nodeTrustedCaFile;
         if (file != null
                 && callback.filter(url -> "https".equals(url.getScheme())).isEmpty()) {
-            mistakes.add(
+            errors.add(
                     SidecarFlags.NODE_TRUSTED_CA_FILE,
                     file,
                     "nothing, or else " + SidecarFlags.CALLBACK_URL + " https://…");
             return Optional.empty();
         }
-        return Values.trustedCa(SidecarFlags.NODE_TRUSTED_CA_FILE, file, mistakes);
+        return Values.trustedCa(SidecarFlags.NODE_TRUSTED_CA_FILE, file, errors);
     }
 
     private static URI callback(String text) {
@@ -166,7 +165,7 @@ public final class SidecarChecks {
         for (URI url : listenPeers) {
             String other = taken.putIfAbsent(place(url), SidecarFlags.LISTEN_PEER_URLS);
             if (other != null) {
-                mistakes.add(
+                errors.add(
                         SidecarFlags.LISTEN_PEER_URLS,
                         url.toString(),
                         "a URL that is not also in " + other + " or twice in this option");
@@ -178,7 +177,7 @@ public final class SidecarChecks {
         callback.ifPresent(url -> listeners.entrySet().stream()
                 .filter(listener -> Places.reaches(url, listener.getKey()))
                 .findFirst()
-                .ifPresent(listener -> mistakes.add(
+                .ifPresent(listener -> errors.add(
                         SidecarFlags.CALLBACK_URL,
                         url.toString(),
                         "a URL where the sidecar does not listen, as it does by " + listener.getValue())));

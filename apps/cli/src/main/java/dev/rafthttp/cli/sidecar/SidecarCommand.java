@@ -1,12 +1,12 @@
 package dev.rafthttp.cli.sidecar;
 
-import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.sidecar.SidecarOptions;
-import dev.rafthttp.sidecar.Sidecar;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.ServiceCommand;
+import dev.rafthttp.sidecar.Sidecar;
+import dev.rafthttp.sidecar.SidecarOptions;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
@@ -24,15 +24,15 @@ public final class SidecarCommand extends ServiceCommand {
     private SidecarFlags flags;
 
     /**
-     * @param mistakes the mistakes found so far
+     * @param errors the errors found so far
      * @param stop ends the command when it is counted down
      */
-    public SidecarCommand(Mistakes mistakes, CountDownLatch stop) {
-        super(mistakes, stop);
+    public SidecarCommand(ValidationErrors errors, CountDownLatch stop) {
+        super(errors, stop);
     }
 
     @Override
-    protected Supplier<Service> check(Mistakes found, LogNames names) {
+    protected Supplier<Service> check(ValidationErrors found, LogNames names) {
         SidecarOptions options = new SidecarChecks(flags, found).conclude();
         options.names().names().forEach(names::put);
         return () -> new Sidecar(options);

@@ -1,13 +1,13 @@
 package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
-import dev.rafthttp.cli.options.ExperimentOptions;
-import dev.rafthttp.cli.options.ApiOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;

@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.tap;
 
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.tls.TrustedCa;
@@ -24,13 +24,13 @@ public final class AccessOptions {
                             + " trusts)")
     private @Nullable String trustedCaFile;
 
-    /** The token; empty if none is given, or if it is a mistake. */
-    public Optional<TokenFile> token(Mistakes mistakes) {
-        return Values.token(TOKEN_FILE, tokenFile, mistakes);
+    /** The token; empty if none is given, or if it is an error. */
+    public Optional<TokenFile> token(ValidationErrors errors) {
+        return Values.token(TOKEN_FILE, tokenFile, errors);
     }
 
-    /** The CA; empty if none is given, or if it is a mistake. */
-    public Optional<TrustedCa> trusted(Mistakes mistakes) {
-        return Values.trustedCa(TRUSTED_CA_FILE, trustedCaFile, mistakes);
+    /** The CA; empty if none is given, or if it is an error. */
+    public Optional<TrustedCa> trusted(ValidationErrors errors) {
+        return Values.trustedCa(TRUSTED_CA_FILE, trustedCaFile, errors);
     }
 }

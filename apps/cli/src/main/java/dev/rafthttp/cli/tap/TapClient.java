@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.tap;
 
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.tls.TrustedCa;

@@ -1,10 +1,10 @@
 package dev.rafthttp.cli.tap;
 
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.PrintStream;
 import java.util.concurrent.Callable;
@@ -29,7 +29,7 @@ public final class TapCommand implements Callable<Integer> {
     private static final String TO = "--to";
     private static final String TYPE = "--type";
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final PrintStream out;
     private final CountDownLatch stop;
 
@@ -52,22 +52,22 @@ public final class TapCommand implements Callable<Integer> {
     private boolean json;
 
     /**
-     * @param mistakes the mistakes in the options that were found so far
+     * @param errors the errors in the options that were found so far
      * @param stop ends the command when it reaches 0
      */
-    public TapCommand(Mistakes mistakes, PrintStream out, CountDownLatch stop) {
-        this.mistakes = mistakes;
+    public TapCommand(ValidationErrors errors, PrintStream out, CountDownLatch stop) {
+        this.errors = errors;
         this.out = out;
         this.stop = stop;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        log.check(mistakes).apply(new LogNames());
-        Values.memberId(FROM, from, mistakes);
-        Values.memberId(TO, to, mistakes);
-        Values.parse(TYPE, type, MessageType::valueOf, "a message type of raftpb, such as MsgApp", mistakes);
-        try (TapClient client = source.connect(json, mistakes)) {
+        log.check(errors).apply(new LogNames());
+        Values.memberId(FROM, from, errors);
+        Values.memberId(TO, to, errors);
+        Values.parse(TYPE, type, MessageType::valueOf, "a message type of raftpb, such as MsgApp", errors);
+        try (TapClient client = source.connect(json, errors)) {
             client.filter("from", from);
             client.filter("to", to);
             client.filter("type", type);

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.admin.config.HttpUrl;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
@@ -32,20 +32,20 @@ public final class TapSource {
      *
      * @param json whether to request JSON instead of text
      * @return a client, which the caller closes
-     * @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake
+     * @throws dev.rafthttp.admin.config.ValidationException if there is any error
      */
-    public TapClient connect(boolean json, Mistakes mistakes) {
-        Optional<URI> url = address(NODE, node, mistakes);
-        Optional<TokenFile> token = access.token(mistakes);
-        Optional<TrustedCa> trusted = access.trusted(mistakes);
-        mistakes.throwIfAny();
+    public TapClient connect(boolean json, ValidationErrors errors) {
+        Optional<URI> url = address(NODE, node, errors);
+        Optional<TokenFile> token = access.token(errors);
+        Optional<TrustedCa> trusted = access.trusted(errors);
+        errors.throwIfAny();
         return new TapClient(url.orElseThrow(), token, trusted, json);
     }
 
-    /** Reads the URL of a sidecar or relay; empty if it is a mistake. */
-    public static Optional<URI> address(String option, @Nullable String text, Mistakes mistakes) {
+    /** Reads the URL of a sidecar or relay; empty if it is an error. */
+    public static Optional<URI> address(String option, @Nullable String text, ValidationErrors errors) {
         String expected = HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX;
-        return Values.parse(option, text, TapSource::address, expected, mistakes);
+        return Values.parse(option, text, TapSource::address, expected, errors);
     }
 
     private static URI address(String text) {

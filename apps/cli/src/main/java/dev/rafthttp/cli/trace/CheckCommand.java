@@ -1,10 +1,10 @@
 package dev.rafthttp.cli.trace;
 
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.admin.config.Mistakes;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.safety.SafetyJudge;
+import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyReport;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 public final class CheckCommand implements Callable<Integer> {
     private static final int VIOLATED = 3;
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final PrintStream out;
     private final PrintStream err;
 
@@ -40,20 +40,20 @@ public final class CheckCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", arity = "0..*", description = TraceFiles.DESCRIPTION)
     private List<String> files = List.of();
 
-    /** @param mistakes the mistakes found so far */
-    public CheckCommand(Mistakes mistakes, PrintStream out, PrintStream err) {
-        this.mistakes = mistakes;
+    /** @param errors the errors found so far */
+    public CheckCommand(ValidationErrors errors, PrintStream out, PrintStream err) {
+        this.errors = errors;
         this.out = out;
         this.err = err;
     }
 
     @Override
     public Integer call() {
-        log.check(mistakes);
-        TraceFiles traces = TraceFiles.of(files, mistakes);
-        mistakes.throwIfAny();
+        log.check(errors);
+        TraceFiles traces = TraceFiles.of(files, errors);
+        errors.throwIfAny();
         // Messages may be missing, so nothing is concluded from what is not there.
-        SafetyJudge judge = new SafetyJudge(SafetyJudge.USUAL_ENTRIES, false, out::println);
+        SafetyChecker judge = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, false, out::println);
         try {
             traces.read(new Judged(judge));
         } catch (IOException e) {
@@ -66,9 +66,9 @@ public final class CheckCommand implements Callable<Integer> {
     }
 
     private final class Judged implements TraceReader.Sink {
-        private final SafetyJudge judge;
+        private final SafetyChecker judge;
 
-        Judged(SafetyJudge judge) {
+        Judged(SafetyChecker judge) {
             this.judge = judge;
         }
 
@@ -78,7 +78,7 @@ public final class CheckCommand implements Callable<Integer> {
             return true;
         }
 
-        /** The judge finds what the other messages show. */
+        /** The checker finds what the other messages show. */
         @Override
         public void gap(String what) {
             err.println("rafthttp check: " + what);

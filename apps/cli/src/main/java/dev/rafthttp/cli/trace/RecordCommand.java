@@ -1,11 +1,11 @@
 package dev.rafthttp.cli.trace;
 
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LimitOptions;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.cli.tap.TapClient;
 import dev.rafthttp.cli.tap.TapSource;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ public final class RecordCommand implements Callable<Integer> {
     private static final String MAX_BYTES = "--max-bytes";
     private static final long USUAL_BYTES = 1L << 30;
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final CountDownLatch stop;
 
     @Mixin
@@ -55,23 +55,23 @@ public final class RecordCommand implements Callable<Integer> {
     private @Nullable String file;
 
     /**
-     * @param mistakes the mistakes found so far
+     * @param errors the errors found so far
      * @param stop ends the command when it reaches 0
      */
-    public RecordCommand(Mistakes mistakes, CountDownLatch stop) {
-        this.mistakes = mistakes;
+    public RecordCommand(ValidationErrors errors, CountDownLatch stop) {
+        this.errors = errors;
         this.stop = stop;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        log.check(mistakes).apply(new LogNames());
+        log.check(errors).apply(new LogNames());
         if (file == null) {
-            mistakes.missing("FILE", "a file to write");
+            errors.missing("FILE", "a file to write");
         }
-        Optional<Path> path = Values.path("FILE", file, "a file to write", mistakes);
-        long most = maxBytes == null ? USUAL_BYTES : LimitOptions.size(MAX_BYTES, maxBytes, USUAL_BYTES, mistakes);
-        try (TapClient client = source.connect(true, mistakes)) {
+        Optional<Path> path = Values.path("FILE", file, "a file to write", errors);
+        long most = maxBytes == null ? USUAL_BYTES : LimitOptions.size(MAX_BYTES, maxBytes, USUAL_BYTES, errors);
+        try (TapClient client = source.connect(true, errors)) {
             client.read(stop, messages -> {
                 // The file begins when the first message can come, so that others can wait for it.
                 try (TraceWriter trace = new TraceWriter(path.orElseThrow(), most)) {

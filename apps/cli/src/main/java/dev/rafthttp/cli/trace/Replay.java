@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the messages of a trace in their order, those that are due together in one post. Belongs to one thread. */
 final class Replay implements TraceReader.Sink {
-    /** Enough for a post to be cheap, and little enough for its answer to come soon. */
+    /** Enough for a post to be cheap, and little enough for its response to come soon. */
     private static final int MAX_POST_BYTES = 256 << 10;
 
     private final ReplayTarget target;

@@ -1,15 +1,15 @@
 package dev.rafthttp.cli.trace;
 
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
-import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.tap.AccessOptions;
 import dev.rafthttp.cli.tap.TapSource;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.tls.TrustedCa;
 import java.io.IOException;
@@ -40,7 +40,7 @@ public final class ReplayCommand implements Callable<Integer> {
     private static final String MEMBER_ID = "--member-id";
     private static final String EXPECTED_NODE = HttpUrl.EXPECTED_OF_PEER + "/PATH, a node's --callback-url";
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final PrintStream out;
     private final PrintStream err;
     private final CountDownLatch stop;
@@ -70,11 +70,11 @@ public final class ReplayCommand implements Callable<Integer> {
     private List<String> files = List.of();
 
     /**
-     * @param mistakes the mistakes found so far
+     * @param errors the errors found so far
      * @param stop ends the command when it reaches 0
      */
-    public ReplayCommand(Mistakes mistakes, PrintStream out, PrintStream err, CountDownLatch stop) {
-        this.mistakes = mistakes;
+    public ReplayCommand(ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
+        this.errors = errors;
         this.out = out;
         this.err = err;
         this.stop = stop;
@@ -82,18 +82,18 @@ public final class ReplayCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        log.check(mistakes).apply(new LogNames());
-        TraceFiles traces = TraceFiles.of(files, mistakes);
-        Optional<MemberId> member = Values.memberId(MEMBER_ID, memberId, mistakes);
+        log.check(errors).apply(new LogNames());
+        TraceFiles traces = TraceFiles.of(files, errors);
+        Optional<MemberId> member = Values.memberId(MEMBER_ID, memberId, errors);
         if (to == null) {
-            mistakes.missing(TO, "the URL of a sidecar or node");
+            errors.missing(TO, "the URL of a sidecar or node");
         }
         Optional<URI> url = memberId == null
-                ? TapSource.address(TO, to, mistakes)
-                : Values.parse(TO, to, ReplayCommand::node, EXPECTED_NODE, mistakes);
-        Optional<TokenFile> token = access.token(mistakes);
-        Optional<TrustedCa> trusted = access.trusted(mistakes);
-        mistakes.throwIfAny();
+                ? TapSource.address(TO, to, errors)
+                : Values.parse(TO, to, ReplayCommand::node, EXPECTED_NODE, errors);
+        Optional<TokenFile> token = access.token(errors);
+        Optional<TrustedCa> trusted = access.trusted(errors);
+        errors.throwIfAny();
         try (SidecarHttp http = new SidecarHttp(root(url.orElseThrow()), token, trusted)) {
             http.start();
             Replay replay = new Replay(target(http, url.orElseThrow(), member), fast, err, stop);

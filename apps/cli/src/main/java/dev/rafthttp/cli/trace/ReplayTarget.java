@@ -67,8 +67,8 @@ final class ReplayTarget {
      * @throws IOException if they are refused
      */
     long post(byte[] frames) throws IOException, InterruptedException {
-        String answer = http.post(path, "application/octet-stream", frames);
-        return isSidecar ? object(answer).get("dropped").getAsLong() : 0;
+        String response = http.post(path, "application/octet-stream", frames);
+        return isSidecar ? object(response).get("dropped").getAsLong() : 0;
     }
 
     @Override

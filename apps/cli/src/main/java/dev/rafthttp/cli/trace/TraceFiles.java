@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.trace;
 
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,12 +17,12 @@ record TraceFiles(List<Path> paths) {
 
     private static final String EXPECTED = "a file that record has written";
 
-    static TraceFiles of(List<String> names, Mistakes mistakes) {
+    static TraceFiles of(List<String> names, ValidationErrors errors) {
         if (names.isEmpty()) {
-            mistakes.missing("FILE", EXPECTED);
+            errors.missing("FILE", EXPECTED);
         }
         return new TraceFiles(names.stream()
-                .map(name -> Values.path("FILE", name, EXPECTED, mistakes))
+                .map(name -> Values.path("FILE", name, EXPECTED, errors))
                 .flatMap(Optional::stream)
                 .toList());
     }

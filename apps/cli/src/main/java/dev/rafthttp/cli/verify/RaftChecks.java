@@ -1,14 +1,14 @@
 package dev.rafthttp.cli.verify;
 
+import dev.rafthttp.cli.verify.NodeRequests.Kind;
+import dev.rafthttp.cli.verify.SimulatedRaft.Follower;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.cli.verify.NodeRequests.Kind;
-import dev.rafthttp.cli.verify.PlayedRaft.Follower;
 import java.time.Duration;
 
 /** Tries the rules whose effect shows in what the node's Raft sends. */
 final class RaftChecks {
-    static final String NO_ANSWER = "It does not answer its leader.";
+    static final String NO_RESPONSE = "It does not answer its leader.";
     private static final String NO_LEADER = "It was not elected, although its peers voted for it.";
     private static final String BUSY = "Connections or leaderships were lost again and again. Is the machine too busy?";
 
@@ -24,8 +24,8 @@ final class RaftChecks {
 
     private RaftChecks() {}
 
-    static Verdict order(Stage stage) throws InterruptedException {
-        PlayedRaft raft = stage.raft();
+    static Verdict order(NodeFixture stage) throws InterruptedException {
+        SimulatedRaft raft = stage.raft();
         for (int i = 0; i < TRIES; i++) {
             if (!raft.lead(stage.patience())) {
                 return Verdict.wrong("It did not answer the heartbeats and the first append of a leader.");
@@ -45,11 +45,11 @@ final class RaftChecks {
         return Verdict.notSeen(BUSY);
     }
 
-    static Verdict proposals(Stage stage) throws InterruptedException {
-        PlayedRaft raft = stage.raft();
+    static Verdict proposals(NodeFixture stage) throws InterruptedException {
+        SimulatedRaft raft = stage.raft();
         Duration patience = stage.patience();
         if (!raft.lead(patience)) {
-            return Verdict.notSeen(NO_ANSWER);
+            return Verdict.notSeen(NO_RESPONSE);
         }
         if (!raft.fallSilent(patience)) {
             return Verdict.notSeen("Its leader was silent, and it did not ask for votes. So it always had a leader.");
@@ -64,11 +64,11 @@ final class RaftChecks {
                 : Verdict.wrong("It got a proposal while there was no leader. Then it did not answer a new leader.");
     }
 
-    static Verdict unreachable(Stage stage) throws InterruptedException {
-        PlayedRaft raft = stage.raft();
+    static Verdict unreachable(NodeFixture stage) throws InterruptedException {
+        SimulatedRaft raft = stage.raft();
         for (int i = 0; i < TRIES; i++) {
             if (!raft.lead(stage.patience())) {
-                return Verdict.notSeen(NO_ANSWER);
+                return Verdict.notSeen(NO_RESPONSE);
             }
             long last = raft.lastIndex();
             // A new leader begins with an entry.
@@ -85,8 +85,8 @@ final class RaftChecks {
     }
 
     /** The node leads. Loses an entry on its way to the first peer, with the connection that had it. */
-    private static Verdict afterABreak(Stage stage) throws InterruptedException {
-        PlayedRaft raft = stage.raft();
+    private static Verdict afterABreak(NodeFixture stage) throws InterruptedException {
+        SimulatedRaft raft = stage.raft();
         Duration patience = stage.patience();
         if (!isProposed(raft, patience)) {
             return Verdict.notSeen("It takes no proposals of its peers, so there was nothing that could be lost.");
@@ -119,27 +119,27 @@ final class RaftChecks {
     }
 
     /** Lets the node append an entry. Returns whether it has sent it to the peers. */
-    private static boolean isProposed(PlayedRaft raft, Duration patience) throws InterruptedException {
+    private static boolean isProposed(SimulatedRaft raft, Duration patience) throws InterruptedException {
         long last = raft.lastIndex();
         raft.propose();
         return isExtended(raft, last, patience);
     }
 
     /** Waits until the node has sent an entry after the given one, to the first peer too. */
-    private static boolean isExtended(PlayedRaft raft, long last, Duration patience) throws InterruptedException {
+    private static boolean isExtended(SimulatedRaft raft, long last, Duration patience) throws InterruptedException {
         return raft.await(
                 patience,
                 () -> raft.lastIndex() > last
                         && raft.toFirst().stream().anyMatch(each -> each.getIndex() + each.getEntriesCount() > last));
     }
 
-    static Verdict snapshot(Stage stage) throws InterruptedException {
-        PlayedRaft raft = stage.raft();
+    static Verdict snapshot(NodeFixture stage) throws InterruptedException {
+        SimulatedRaft raft = stage.raft();
         Duration patience = stage.patience();
         long last = raft.lastIndex() + stage.entries();
         for (int i = 0; i < TRIES; i++) {
             if (!raft.lead(patience)) {
-                return Verdict.notSeen(NO_ANSWER);
+                return Verdict.notSeen(NO_RESPONSE);
             }
             if (!raft.append(last - raft.lastIndex(), ENTRIES_OF_A_MESSAGE, ENTRIES_AT_ONCE, patience)) {
                 continue;

@@ -13,15 +13,15 @@ final class RequestChecks {
 
     private RequestChecks() {}
 
-    static Verdict identity(Stage stage) {
+    static Verdict identity(NodeFixture stage) {
         return stage.requests().isKnownBeforeSending()
                 ? Verdict.right("It asked for the member and the cluster of the sidecar before it sent a message.")
                 : Verdict.wrong("It sent messages, and had not asked for " + Kind.STATUS + " before.");
     }
 
-    static Verdict reconnect(Stage stage) throws InterruptedException {
+    static Verdict reconnect(NodeFixture stage) throws InterruptedException {
         if (!stage.raft().lead(stage.patience())) {
-            return Verdict.notSeen(RaftChecks.NO_ANSWER);
+            return Verdict.notSeen(RaftChecks.NO_RESPONSE);
         }
         NodeRequests requests = stage.requests();
         List<Kind> broken = new ArrayList<>();
@@ -46,7 +46,7 @@ final class RequestChecks {
                         "Its connections broke. It made its requests again, but has not answered its leader since.");
     }
 
-    static Verdict peers(Stage stage) throws InterruptedException {
+    static Verdict peers(NodeFixture stage) throws InterruptedException {
         NodeRequests requests = stage.requests();
         int before = requests.count(Kind.PEERS);
         if (before == 0) {
@@ -58,10 +58,10 @@ final class RequestChecks {
                 : Verdict.wrong("It had set its peers. The sidecar was started again, and it did not set them again.");
     }
 
-    static Verdict removal(Stage stage) throws InterruptedException {
-        PlayedRaft raft = stage.raft();
+    static Verdict removal(NodeFixture stage) throws InterruptedException {
+        SimulatedRaft raft = stage.raft();
         // As the leader it sends heartbeats all the time, so that its silence means something.
-        boolean isLeading = raft.lead(stage.patience()) && raft.follow(PlayedRaft.Follower.GOOD, stage.patience());
+        boolean isLeading = raft.lead(stage.patience()) && raft.follow(SimulatedRaft.Follower.GOOD, stage.patience());
         long start = System.nanoTime();
         if (!isLeading && !raft.await(stage.patience(), () -> raft.lastNanos() > start)) {
             return Verdict.notSeen("It sent nothing before its member was removed.");
@@ -75,7 +75,7 @@ final class RequestChecks {
                         + " tells. It went on sending messages.");
     }
 
-    private static boolean isSilent(Stage stage) {
+    private static boolean isSilent(NodeFixture stage) {
         long last = Math.max(stage.raft().lastNanos(), stage.requests().lastNanos());
         return System.nanoTime() - last > SILENCE.toNanos();
     }

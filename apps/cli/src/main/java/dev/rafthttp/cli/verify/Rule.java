@@ -23,7 +23,7 @@ enum Rule {
 
     @FunctionalInterface
     private interface Check {
-        Verdict run(Stage stage) throws InterruptedException;
+        Verdict run(NodeFixture stage) throws InterruptedException;
     }
 
     Rule(String text, Check check) {
@@ -50,7 +50,7 @@ enum Rule {
         return PAGE + "#" + this;
     }
 
-    Verdict tryOn(Stage stage) throws InterruptedException {
+    Verdict tryOn(NodeFixture stage) throws InterruptedException {
         return check.run(stage);
     }
 

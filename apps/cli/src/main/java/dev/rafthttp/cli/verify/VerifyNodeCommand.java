@@ -1,16 +1,16 @@
 package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.cli.sidecar.SidecarChecks;
 import dev.rafthttp.cli.sidecar.SidecarFlags;
-import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.cli.verify.Verdict.Kind;
+import dev.rafthttp.sidecar.SidecarOptions;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -51,7 +51,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
 
     private static final int LEAST_PEERS = 2;
 
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final PrintStream out;
     private final CountDownLatch stop;
 
@@ -83,11 +83,11 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     private List<String> rules = List.of();
 
     /**
-     * @param mistakes the mistakes found so far
+     * @param errors the errors found so far
      * @param stop ends the command when it reaches 0
      */
-    public VerifyNodeCommand(Mistakes mistakes, PrintStream out, CountDownLatch stop) {
-        this.mistakes = mistakes;
+    public VerifyNodeCommand(ValidationErrors errors, PrintStream out, CountDownLatch stop) {
+        this.errors = errors;
         this.out = out;
         this.stop = stop;
     }
@@ -95,31 +95,31 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (isList) {
-            mistakes.throwIfAny();
+            errors.throwIfAny();
             for (Rule rule : Rule.values()) {
                 out.printf("%-12s %s%n", rule, rule.text());
             }
             return 0;
         }
-        Logs logs = log.check(mistakes);
+        Logs logs = log.check(errors);
         Set<Rule> chosen = chosen();
-        Duration longest = Values.duration(PATIENCE, patience, mistakes).orElse(USUAL_PATIENCE);
-        int many = Values.number(ENTRIES, entries, 1, MOST_ENTRIES, USUAL_ENTRIES, mistakes);
-        SidecarOptions options = new SidecarChecks(sidecar, mistakes).conclude();
+        Duration longest = Values.duration(PATIENCE, patience, errors).orElse(USUAL_PATIENCE);
+        int many = Values.number(ENTRIES, entries, 1, MOST_ENTRIES, USUAL_ENTRIES, errors);
+        SidecarOptions options = new SidecarChecks(sidecar, errors).conclude();
         if (options.peers().size() < LEAST_PEERS) {
-            mistakes.missing(
+            errors.missing(
                     "a member in --initial-cluster or --peer",
                     "three members or more, of which this command plays all but the node's");
         }
         options.tls()
                 .ifPresent(
-                        tls -> mistakes.add("--peer-cert-file", tls.certFile().toString(), "no TLS with played peers"));
-        mistakes.throwIfAny();
+                        tls -> errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with played peers"));
+        errors.throwIfAny();
         LogNames names = new LogNames();
         options.names().names().forEach(names::put);
         quiet(logs).apply(names);
         Thread stopper = interruptAtStop(Thread.currentThread());
-        try (Stage stage = new Stage(options, longest, many)) {
+        try (NodeFixture stage = new NodeFixture(options, longest, many)) {
             stage.start();
             return verify(stage, options, chosen);
         } catch (InterruptedException e) {
@@ -152,7 +152,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
             Rule.named(name)
                     .ifPresentOrElse(
                             chosen::add,
-                            () -> mistakes.add(
+                            () -> errors.add(
                                     "RULE",
                                     name,
                                     "one of "
@@ -168,7 +168,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         return Set.of("debug", "trace").contains(logs.level()) ? logs : new Logs(logs.json(), "off");
     }
 
-    private int verify(Stage stage, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
+    private int verify(NodeFixture stage, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
         out.println("Waiting for the node of member " + options.names().shown(options.member()) + " at "
                 + options.listenNode());
         if (!stage.raft().fallSilent(UNTIL_THE_NODE_COMES)) {

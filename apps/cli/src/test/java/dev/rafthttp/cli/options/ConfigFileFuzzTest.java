@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.WrongOptionsException;
-import dev.rafthttp.admin.config.Mistakes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.io.ByteArrayInputStream;
@@ -29,19 +29,19 @@ public class ConfigFileFuzzTest {
     }
 
     private static void check(byte[] input) {
-        Mistakes mistakes = new Mistakes();
+        ValidationErrors errors = new ValidationErrors();
         ConfigFile file = ConfigFile.parse(
                 "file.yaml",
                 // As Files.newBufferedReader reads: what is no UTF-8 is not replaced.
                 new InputStreamReader(new ByteArrayInputStream(input), StandardCharsets.UTF_8.newDecoder()),
-                mistakes);
-        file.check(Set.of("member-id"), mistakes);
+                errors);
+        file.check(Set.of("member-id"), errors);
         try {
-            mistakes.throwIfAny();
-        } catch (WrongOptionsException wrong) {
-            assertThat(wrong.mistakes())
-                    .allMatch(mistake -> mistake.startsWith("--config-file \"file.yaml\": expected "))
-                    .noneMatch(mistake -> mistake.contains("\n"));
+            errors.throwIfAny();
+        } catch (ValidationException wrong) {
+            assertThat(wrong.errors())
+                    .allMatch(error -> error.startsWith("--config-file \"file.yaml\": expected "))
+                    .noneMatch(error -> error.contains("\n"));
         }
     }
 }

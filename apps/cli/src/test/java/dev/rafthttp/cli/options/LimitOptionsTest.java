@@ -1,13 +1,13 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.WrongOptionsException;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.Limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,12 +18,12 @@ class LimitOptionsTest {
     private static final long HEAP = 256L << 20;
 
     private final LimitOptions options = new LimitOptions();
-    private final Mistakes mistakes = new Mistakes();
+    private final ValidationErrors errors = new ValidationErrors();
 
     @Test
     void shouldTakeSharesOfTheHeapWhenNoneIsGiven() {
-        assertThat(options.check(HEAP, mistakes)).isEqualTo(HeapLimits.of(HEAP));
-        assertThat(mistakes.isEmpty()).isTrue();
+        assertThat(options.check(HEAP, errors)).isEqualTo(HeapLimits.of(HEAP));
+        assertThat(errors.isEmpty()).isTrue();
     }
 
     @Test
@@ -33,8 +33,8 @@ class LimitOptionsTest {
         options.queue = "65536";
         options.receive = "128MiB";
 
-        assertThat(options.check(HEAP, mistakes)).isEqualTo(new HeapLimits(1 << 20, 512 << 10, 65_536, 128L << 20));
-        assertThat(mistakes.isEmpty()).isTrue();
+        assertThat(options.check(HEAP, errors)).isEqualTo(new HeapLimits(1 << 20, 512 << 10, 65_536, 128L << 20));
+        assertThat(errors.isEmpty()).isTrue();
     }
 
     @ParameterizedTest
@@ -42,8 +42,8 @@ class LimitOptionsTest {
     void shouldReadBytesAndUnits(String text, int bytes) {
         options.queue = text;
 
-        assertThat(options.check(HEAP, mistakes).queueBytes()).isEqualTo(bytes);
-        assertThat(mistakes.isEmpty()).isTrue();
+        assertThat(options.check(HEAP, errors).queueBytes()).isEqualTo(bytes);
+        assertThat(errors.isEmpty()).isTrue();
     }
 
     @Test
@@ -51,9 +51,9 @@ class LimitOptionsTest {
         options.message = "33MiB";
         options.post = "17MiB";
 
-        options.check(HEAP, mistakes);
+        options.check(HEAP, errors);
 
-        assertThatThrownBy(mistakes::throwIfAny)
+        assertThatThrownBy(errors::throwIfAny)
                 .hasMessageContaining("--max-message-bytes \"34603008\": expected at most 33554432 bytes, a half of"
                         + " --max-receive-bytes, which is 67108864")
                 .hasMessageContaining("--max-post-bytes \"17825792\": expected at most 16777216 bytes, a quarter of");
@@ -77,10 +77,10 @@ class LimitOptionsTest {
     void shouldSayWhatIsWrongWithASize(String text) {
         options.receive = text;
 
-        options.check(HEAP, mistakes);
+        options.check(HEAP, errors);
 
-        assertThatThrownBy(mistakes::throwIfAny)
-                .isInstanceOf(WrongOptionsException.class)
+        assertThatThrownBy(errors::throwIfAny)
+                .isInstanceOf(ValidationException.class)
                 .hasMessageContaining("--max-receive-bytes \"" + text + "\"")
                 .hasMessageContaining("from 1024 to 268435456 bytes, which the heap has");
     }
@@ -95,7 +95,7 @@ class LimitOptionsTest {
         options.requestRate = "50";
         options.nodeReaders = "3";
 
-        Limits limits = options.check(mistakes);
+        Limits limits = options.check(errors);
 
         assertThat(limits.access()).isEqualTo(new AccessLimits(64, 8, Duration.ofMillis(500), 0, 50));
         assertThat(limits)
@@ -107,7 +107,7 @@ class LimitOptionsTest {
                         3,
                         256,
                         Long.MAX_VALUE));
-        assertThat(mistakes.isEmpty()).isTrue();
+        assertThat(errors.isEmpty()).isTrue();
     }
 
     @Test
@@ -117,11 +117,11 @@ class LimitOptionsTest {
         options.bodyRate = "-1";
         options.requestRate = "x";
 
-        options.check(mistakes);
+        options.check(errors);
 
-        assertThatThrownBy(mistakes::throwIfAny)
+        assertThatThrownBy(errors::throwIfAny)
                 .hasMessageContaining("--max-connections \"15\": expected a number from 16 to 1048576")
-                .hasMessageContaining("--request-head-timeout \"10\": expected a number with a unit, ms, s or m")
+                .hasMessageContaining("--request-header-timeout \"10\": expected a number with a unit, ms, s or m")
                 .hasMessageContaining("--min-body-rate \"-1\": expected a number from 0 to 1073741824")
                 .hasMessageContaining("--max-request-rate \"x\": expected a number from 0 to 1000000");
     }

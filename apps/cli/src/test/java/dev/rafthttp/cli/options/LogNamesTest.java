@@ -1,6 +1,5 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.LogNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -10,13 +9,14 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import com.google.gson.JsonParser;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportConfig;
-import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -84,8 +84,8 @@ class LogNamesTest {
                 new Object[] {PEER});
         line.setThreadName("the-thread");
 
-        String text =
-                new String(new Logs(json, "info").encoder(context).encode(Logs.named(line, names)), StandardCharsets.UTF_8);
+        String text = new String(
+                new Logs(json, "info").encoder(context).encode(Logs.named(line, names)), StandardCharsets.UTF_8);
 
         assertThat(text)
                 .contains("the.logger", "the-thread", "WARN", "IllegalStateException", "reset")

@@ -1,6 +1,5 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.testkit.Jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -10,6 +9,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.Jvm;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log lines as text and as JSON, also with text from strangers. */
+/** Log lines as text and as JSON, also with text from unauthenticated clients. */
 class LogsTest {
     private static final String STRANGE = "said \"a\r\nb\u001b[31mc\u009b31m\u2028d\u202ee\u200ff\"";
 

@@ -1,15 +1,15 @@
 package dev.rafthttp.cli.relay;
 
-import dev.rafthttp.relay.RelayOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.WrongOptionsException;
+import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -39,11 +39,11 @@ class RelayChecksTest {
     }
 
     private RelayOptions conclude() {
-        return new RelayChecks(flags, new Mistakes(), new LogNames()).conclude();
+        return new RelayChecks(flags, new ValidationErrors(), new LogNames()).conclude();
     }
 
-    private List<String> mistakes() {
-        return catchThrowableOfType(WrongOptionsException.class, this::conclude).mistakes();
+    private List<String> errors() {
+        return catchThrowableOfType(ValidationException.class, this::conclude).errors();
     }
 
     private void besideB() {
@@ -133,7 +133,7 @@ class RelayChecksTest {
         flags.cluster.initialCluster = flags.cluster.initialCluster.replace("http:", "https:");
         flags.uplinks = "a=https://10.0.0.1:2480,c=http://10.0.0.3:2480";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactlyInAnyOrder(
                         "--targets \"http://127.0.0.1:21381\": expected https, since there is --peer-cert-file",
                         "--listen-uplink \"http://10.0.0.2:2480\": expected https, since there is --peer-cert-file",
@@ -144,16 +144,16 @@ class RelayChecksTest {
     void shouldAskForACertificateWhenAUrlIsHttps() {
         flags.targets = flags.targets.replace("a=http:", "a=https:");
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly("--targets \"https://127.0.0.1:21380\": expected http, or else --peer-cert-file and"
                         + " --peer-key-file");
     }
 
     @Test
-    void shouldKeepAllFrontsWhenAMemberHasSeveral() {
+    void shouldKeepAllFrontendsWhenAMemberHasSeveral() {
         flags.cluster.initialCluster += ",a=http://127.0.0.1:11390";
 
-        assertThat(conclude().members().get(0).fronts())
+        assertThat(conclude().members().get(0).frontends())
                 .containsExactly(URI.create("http://127.0.0.1:11380"), URI.create("http://127.0.0.1:11390"));
     }
 
@@ -161,7 +161,7 @@ class RelayChecksTest {
     void shouldAskForTheClusterIdWhenMemberIdsAreGiven() {
         flags.memberIds = "c=1234abcd";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly("--cluster-id is missing: expected the cluster's ID, since there is --member-ids");
     }
 
@@ -171,7 +171,7 @@ class RelayChecksTest {
         flags.uplinks = "a=http://10.0.0.1:2480";
         flags.targets = "a=http://127.0.0.1:21380";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly(
                         "--targets of b is missing: expected b=http(s)://HOST:PORT",
                         "--uplinks of c is missing: expected c=http(s)://HOST:PORT");
@@ -179,10 +179,10 @@ class RelayChecksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]"})
-    void shouldRefuseALoopWhenATargetIsAFrontInWhateverWords(String host) {
+    void shouldRefuseALoopWhenATargetIsAFrontendInWhateverWords(String host) {
         flags.targets = "a=http://" + host + ":11381,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly("--targets \"a=http://" + host + ":11381\": expected a URL where the relay does not"
                         + " listen, as it does at http://127.0.0.1:11381 by --initial-cluster");
     }
@@ -194,7 +194,7 @@ class RelayChecksTest {
         flags.targets = "b=http://127.0.0.9:2480";
         flags.uplinks = "a=http://[::1]:2480,c=http://192.0.2.3:2480";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly(
                         "--targets \"b=http://127.0.0.9:2480\": expected a URL where the relay does not listen, as it"
                                 + " does at http://0.0.0.0:2480 by --listen-uplink",
@@ -210,11 +210,11 @@ class RelayChecksTest {
     }
 
     @Test
-    void shouldRefuseAFrontWhenAnotherMemberHasIt() {
+    void shouldRefuseAFrontendWhenAnotherMemberHasIt() {
         flags.cluster.initialCluster = "a=http://127.0.0.1:11380,b=http://127.0.0.1:11380";
         flags.targets = "a=http://127.0.0.1:21380,b=http://127.0.0.1:21381";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly("--initial-cluster \"http://127.0.0.1:11380\": expected a URL that is not also in"
                         + " --initial-cluster or twice in this option");
     }
@@ -224,7 +224,7 @@ class RelayChecksTest {
         flags.memberIds = "b=2d1b1a9e7e94b7cb";
         flags.clusterId = "fa382b6b47c3c31";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly("--member-ids \"b=2d1b1a9e7e94b7cb\": expected an ID that no other member has");
     }
 }

@@ -1,14 +1,14 @@
 package dev.rafthttp.cli.sidecar;
 
-import dev.rafthttp.sidecar.SidecarOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.WrongOptionsException;
+import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
@@ -47,13 +47,13 @@ class SidecarChecksTest {
     }
 
     private SidecarOptions conclude() {
-        return new SidecarChecks(flags, new Mistakes()).conclude();
+        return new SidecarChecks(flags, new ValidationErrors()).conclude();
     }
 
-    private void assertMistakes(String... lines) {
+    private void assertInvalids(String... lines) {
         assertThatThrownBy(this::conclude)
-                .asInstanceOf(InstanceOfAssertFactories.type(WrongOptionsException.class))
-                .extracting(WrongOptionsException::mistakes, InstanceOfAssertFactories.list(String.class))
+                .asInstanceOf(InstanceOfAssertFactories.type(ValidationException.class))
+                .extracting(ValidationException::errors, InstanceOfAssertFactories.list(String.class))
                 .containsExactlyInAnyOrder(lines);
     }
 
@@ -97,7 +97,7 @@ class SidecarChecksTest {
 
         for (String wrong : List.of(longest + "/node1.sock", "/" + "\u00e9".repeat(60), longest + "nowhere/n")) {
             flags.api.listenNode = "unix:" + wrong;
-            assertMistakes(
+            assertInvalids(
                     "--listen-node \"unix:" + wrong + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 106"
                             + " bytes, in an existing folder whose path has at most 99");
         }
@@ -118,7 +118,7 @@ class SidecarChecksTest {
     }
 
     @Test
-    void shouldTellEveryMistakeAtOnceWhenThereAreSeveral() {
+    void shouldTellEveryErrorAtOnceWhenThereAreSeveral() {
         flags.member.name = "z";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.api.listenNode = "http://192.0.2.1:2381";
@@ -127,7 +127,7 @@ class SidecarChecksTest {
         flags.peerDialect = "pull";
         flags.serverVersion = "3.6";
 
-        assertMistakes(
+        assertInvalids(
                 "--name \"z\": expected a name in --initial-cluster",
                 "--listen-node \"http://192.0.2.1:2381\": expected a host on loopback, or --node-token-file, because"
                         + " otherwise everybody could use the API",
@@ -144,7 +144,7 @@ class SidecarChecksTest {
         flags.clusterId = "1";
         flags.peers = List.of("a=http://127.0.0.1", "b=http://127.0.0.1:11381");
 
-        assertMistakes("--peer \"a=http://127.0.0.1\": expected a=http(s)://HOST:PORT; it has no port");
+        assertInvalids("--peer \"a=http://127.0.0.1\": expected a=http(s)://HOST:PORT; it has no port");
     }
 
     @Test
@@ -153,7 +153,7 @@ class SidecarChecksTest {
         flags.clusterId = "1";
         flags.peers = List.of("a=http://127.0.0.1:11380", "0B=http://127.0.0.1:11381", "b=http://127.0.0.1:11382");
 
-        assertMistakes("--peer \"b\": expected an ID that no other member has");
+        assertInvalids("--peer \"b\": expected an ID that no other member has");
     }
 
     @Test
@@ -162,12 +162,12 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.listenPeerUrls = "http://0.0.0.0:11380";
         flags.callbackUrl = "http://localhost:2381/take";
-        assertMistakes(
+        assertInvalids(
                 "--callback-url \"http://localhost:2381/take\": expected a URL where the sidecar does not listen, as it"
                         + " does by --listen-node");
 
         flags.callbackUrl = "http://127.0.0.2:11380/take";
-        assertMistakes(
+        assertInvalids(
                 "--callback-url \"http://127.0.0.2:11380/take\": expected a URL where the sidecar does not listen, as"
                         + " it does by --listen-peer-urls");
     }
@@ -179,7 +179,7 @@ class SidecarChecksTest {
         flags.clusterId = "cafe";
         flags.listenPeerUrls = "http://127.0.0.1:1";
 
-        assertMistakes("--name \"a\": expected nothing, since there is --member-id, --cluster-id or --peer");
+        assertInvalids("--name \"a\": expected nothing, since there is --member-id, --cluster-id or --peer");
     }
 
     @Test
@@ -216,7 +216,7 @@ class SidecarChecksTest {
     }
 
     @Test
-    void shouldTellEveryMistakeAtOnceWhenFilesCannotBeUsed() throws Exception {
+    void shouldTellEveryErrorAtOnceWhenFilesCannotBeUsed() throws Exception {
         givenFiles("a");
         PeerTls other = new TestCa("ca").mutual(folder, "other", "127.0.0.1");
         flags.tls.keyFile = other.keyFile().toString();
@@ -225,7 +225,7 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=http://127.0.0.1:11380,b=https://127.0.0.1:11381";
         flags.listenPeerUrls = "https://127.0.0.1:2381,http://127.0.0.1:3";
 
-        assertMistakes(
+        assertInvalids(
                 "--listen-peer-urls \"https://127.0.0.1:2381\": expected a URL that is not also in --listen-node or"
                         + " twice in this option",
                 "--listen-peer-urls \"http://127.0.0.1:3\": expected https, since there is --peer-cert-file",
@@ -243,7 +243,7 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         flags.tls.clientCertAuth = "true";
 
-        assertMistakes(
+        assertInvalids(
                 "--peer-cert-file is missing: expected a PEM file with this member's certificate, and after it those"
                         + " of intermediate CAs, since there is --peer-client-cert-auth",
                 "--peer-key-file is missing: expected a PEM file with the certificate's private key, not encrypted,"
@@ -259,7 +259,7 @@ class SidecarChecksTest {
         flags.peers = List.of("1=https://127.0.0.1:1", "2=https://127.0.0.1:2");
         flags.tls.clientCertAuth = "yes";
 
-        assertMistakes(
+        assertInvalids(
                 "--peer \"https://127.0.0.1:1\": expected http, or else --peer-cert-file and --peer-key-file",
                 "--peer-client-cert-auth \"yes\": expected true or false");
     }
@@ -287,7 +287,7 @@ class SidecarChecksTest {
         flags.tls.clientCertAuth = null;
         flags.tls.allowedCn = "a,b";
 
-        assertMistakes("--peer-cert-allowed-cn \"a,b\": expected nothing, or else --peer-client-cert-auth");
+        assertInvalids("--peer-cert-allowed-cn \"a,b\": expected nothing, or else --peer-client-cert-auth");
     }
 
     @Test
@@ -298,7 +298,7 @@ class SidecarChecksTest {
         flags.tls.allowedCn = "a,,b";
         flags.tls.allowedHostname = "b.example.org";
 
-        assertMistakes(
+        assertInvalids(
                 "--peer-cert-allowed-cn \"a,,b\": expected CNs, of 1 character or more each, with commas between",
                 "--peer-cert-allowed-hostname \"b.example.org\": expected nothing, since there is"
                         + " --peer-cert-allowed-cn \"a,,b\"");
@@ -340,7 +340,7 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         flags.tls.memberName = names;
 
-        assertMistakes("--peer-cert-member-name \"" + names + "\": expected names with {name}, {id} or {host} in each,"
+        assertInvalids("--peer-cert-member-name \"" + names + "\": expected names with {name}, {id} or {host} in each,"
                 + " with commas between, or any");
     }
 
@@ -352,7 +352,7 @@ class SidecarChecksTest {
         flags.tls.clientCertAuth = "yes";
         flags.tls.allowedCn = "a";
 
-        assertMistakes("--peer-client-cert-auth \"yes\": expected true or false");
+        assertInvalids("--peer-client-cert-auth \"yes\": expected true or false");
     }
 
     @Test
@@ -362,7 +362,7 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.api.certFile = files.certFile().toString();
         flags.api.keyFile = files.keyFile().toString();
-        assertMistakes("--listen-node \"http://127.0.0.1:2381\": expected https, since there is --node-cert-file");
+        assertInvalids("--listen-node \"http://127.0.0.1:2381\": expected https, since there is --node-cert-file");
 
         flags.api.listenNode = "https://127.0.0.1:2381";
         flags.api.maxVersion = "TLS1.2";
@@ -386,7 +386,7 @@ class SidecarChecksTest {
         flags.nodeTrustedCaFile = "ca.pem";
         flags.api.minVersion = "TLS1.3";
 
-        assertMistakes(
+        assertInvalids(
                 "--node-tls-min-version \"TLS1.3\": expected nothing, or else --node-cert-file",
                 "--listen-node \"https://127.0.0.1:2381\": expected http, or else --node-cert-file and --node-key-file",
                 "--node-trusted-ca-file \"ca.pem\": expected nothing, or else --callback-url https://…");
@@ -414,18 +414,18 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         flags.tls.minVersion = "TLSv1.3";
         flags.tls.cipherSuites = "TLS_RSA_WITH_NULL_SHA256";
-        assertMistakes(
+        assertInvalids(
                 "--peer-tls-min-version \"TLSv1.3\": expected TLS1.2 or TLS1.3",
                 "--peer-cipher-suites \"TLS_RSA_WITH_NULL_SHA256\": expected a cipher suite of TLS1.2 that this JVM"
                         + " speaks, as in TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
 
         flags.tls.minVersion = "TLS1.3";
         flags.tls.cipherSuites = SUITE;
-        assertMistakes("--peer-cipher-suites \"" + SUITE
+        assertInvalids("--peer-cipher-suites \"" + SUITE
                 + "\": expected nothing, since they are for TLS1.2, and there is --peer-tls-min-version");
 
         flags.tls.maxVersion = "TLS1.2";
-        assertMistakes("--peer-tls-min-version \"TLS1.3\": expected a version that is not newer than"
+        assertInvalids("--peer-tls-min-version \"TLS1.3\": expected a version that is not newer than"
                 + " --peer-tls-max-version TLS1.2");
     }
 
@@ -437,7 +437,7 @@ class SidecarChecksTest {
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         flags.tls.crlFile = list.toString();
 
-        assertMistakes(
+        assertInvalids(
                 "--peer-crl-file \"" + list + "\": expected a PEM or DER file with certificate revocation lists of the"
                         + " CAs that issue the peers' certificates; but the file is not there");
         Files.writeString(list, TestCa.pem(new TestCa("intermediate").revoke()));
@@ -449,13 +449,13 @@ class SidecarChecksTest {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.tls.renewal = "10s";
-        assertMistakes("--peer-tls-renewal \"10s\": expected nothing, or else --peer-cert-file");
+        assertInvalids("--peer-tls-renewal \"10s\": expected nothing, or else --peer-cert-file");
 
         PeerTls files = givenFiles("a");
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         assertThat(conclude().tls()).contains(files.renewingWithin(Duration.ofSeconds(10)));
 
         flags.tls.renewal = "soon";
-        assertMistakes("--peer-tls-renewal \"soon\": expected a number with a unit, ms, s or m, from 1ms to 3600s");
+        assertInvalids("--peer-tls-renewal \"soon\": expected a number with a unit, ms, s or m, from 1ms to 3600s");
     }
 }

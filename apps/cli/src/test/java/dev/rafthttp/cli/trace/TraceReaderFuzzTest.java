@@ -2,9 +2,9 @@ package dev.rafthttp.cli.trace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;

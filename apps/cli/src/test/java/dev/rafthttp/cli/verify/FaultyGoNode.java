@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.verify;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.GoModules;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,14 +11,13 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * The store of examples/go-raft, built with mistakes in its client. The environment variable {@code FAULT} chooses one by
+ * The store of examples/go-raft, built with errors in its client. The environment variable {@code FAULT} chooses one by
  * the rule that it breaks.
  */
 final class FaultyGoNode {
     private static final String MODULE = "examples/go-raft";
     private static final Path CLIENT = Checkout.resolve("clients/go");
-    private static final Path STORE =
-            Checkout.resolve(MODULE).resolve("store.go");
+    private static final Path STORE = Checkout.resolve(MODULE).resolve("store.go");
 
     private static final String CHOICE = """
             package sidecar

@@ -3,7 +3,7 @@ package dev.rafthttp.relay.faults;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 
-/** The faults that are made on purpose in what is posted to a stand-in. Any thread. */
+/** The faults that are made on purpose in what is posted to a member proxy. Any thread. */
 public interface PostFaults {
     /** None are made. */
     PostFaults NONE = new PostFaults() {

@@ -2,13 +2,13 @@ package dev.rafthttp.relay.faults;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.faults.Way;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.faults.Way;
 import dev.rafthttp.relay.traffic.Traffic;
 import java.io.IOException;
 import java.util.Optional;
@@ -28,8 +28,8 @@ public final class RelayFaults implements PostFaults {
     private final Traffic traffic;
 
     /**
-     * @param onward sends a message by the stand-in of its sender
-     * @param streams gives the streams of a member's stand-in, if there is one now
+     * @param onward sends a message by the member proxy of its sender
+     * @param streams gives the streams of a member's proxy, if there is one now
      */
     public RelayFaults(
             FaultInjector faults,

@@ -53,7 +53,7 @@ final class BodyCollector implements Runnable {
         try {
             collect();
         } catch (RuntimeException | Error e) {
-            // Jetty would log it, and leave the request as it is. Perhaps there is not even memory for an answer.
+            // Jetty would log it, and leave the request as it is. Perhaps there is not even memory for a response.
             sink.broken(e);
         }
     }

@@ -1,15 +1,15 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.client.connector.PeerAddresses;
-import dev.rafthttp.client.connector.ClientTls;
-import dev.rafthttp.client.connector.AnyHostClient;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Protocol;
+import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.client.connector.AnyHostClient;
+import dev.rafthttp.client.connector.ClientTls;
+import dev.rafthttp.client.connector.PeerAddresses;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.TlsReloader;
-import dev.rafthttp.admin.http.RefusedBody;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -38,14 +38,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes a stand-in's requests, except the streams, on to the next hop, and the answers back; bodies pass as they arrive. It reads
+ * Passes a member proxy's requests, except the streams, on to the next hop, and the responses back; bodies pass as they arrive. It reads
  * {@code POST /raft} and the heads of snapshots, to check and count the messages.
  *
  * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not answer, the sender's connection is
- * closed, as on a direct link: etcd would take a 502 for the member's own answer.
+ * closed, as on a direct link: etcd would take a 502 for the member's own response.
  */
 public final class Forwarder extends ProxyHandler.Reverse {
-    /** How long a request or its answer may stand still; etcd's {@code ReadTimeout} of its peer server. */
+    /** How long a request or its response may stand still; etcd's {@code ReadTimeout} of its peer server. */
     public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
     /** How long a connection to the next hop is kept unused. WIRE: etcd closes a connection after 5 s of silence. */
@@ -58,8 +58,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * No limit, in effect. Each connection to the next hop serves one at the front, where strangers give way to members. A
-     * limit here would let the requests of strangers hold up those of members.
+     * No limit, in effect. Each connection to the next hop serves one at the frontend, where unauthenticated clients give way to members. A
+     * limit here would let the requests of unauthenticated clients hold up those of members.
      */
     private static final int MAX_CONNECTIONS = 1 << 16;
 
@@ -156,7 +156,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .onRequestBegin(onward -> posts.begun(request));
     }
 
-    /** Adds only what the front's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged heads. */
+    /** Adds only what the frontend's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged heads. */
     @Override
     protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request onward) {
         onward.headers(head -> head.add(HttpHeader.VIA, "1.1 " + relay));
@@ -174,13 +174,13 @@ public final class Forwarder extends ProxyHandler.Reverse {
     protected org.eclipse.jetty.client.Response.CompleteListener newServerToProxyResponseListener(
             Request request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
         return isPipeline(request) || isSnapshot(request)
-                ? new AnswerToPost((RelayedRequest) request, onward, response, callback)
+                ? new ResponseToPost((RelayedRequest) request, onward, response, callback)
                 : new Answer((RelayedRequest) request, onward, response, callback);
     }
 
     /**
-     * Passes an answer on. If it comes before the end of the request's body, the next hop gets no more of the body. The
-     * rest is read and discarded, because otherwise the answer could be lost; see {@link RefusedBody}.
+     * Passes a response on. If it comes before the end of the request's body, the next hop gets no more of the body. The
+     * rest is read and discarded, because otherwise the response could be lost; see {@link RefusedBody}.
      *
      * <p>Jetty only logs what its listeners throw, such as an OutOfMemoryError. Both sides would then wait for ever, so
      * the exchange is ended here.
@@ -200,34 +200,34 @@ public final class Forwarder extends ProxyHandler.Reverse {
             this.callback = callback;
         }
 
-        /** Replaces the date that Jetty gives each answer by the next hop's. */
+        /** Replaces the date that Jetty gives each response by the next hop's. */
         @Override
-        public void onHeaders(org.eclipse.jetty.client.Response answer) {
-            super.onHeaders(answer);
-            String date = answer.getHeaders().get(HttpHeader.DATE);
+        public void onHeaders(org.eclipse.jetty.client.Response reply) {
+            super.onHeaders(reply);
+            String date = reply.getHeaders().get(HttpHeader.DATE);
             if (date != null) {
                 response.getHeaders().put(HttpHeader.DATE, date);
             }
         }
 
         @Override
-        public void onContent(org.eclipse.jetty.client.Response answer, Content.Chunk chunk, Runnable demander) {
+        public void onContent(org.eclipse.jetty.client.Response reply, Content.Chunk chunk, Runnable demander) {
             try {
-                write(answer, chunk, demander);
+                write(reply, chunk, demander);
             } catch (RuntimeException | Error e) {
-                var ignored = answer.abort(e);
+                var ignored = reply.abort(e);
             }
         }
 
-        /** Writes a piece of the answer. */
-        void write(org.eclipse.jetty.client.Response answer, Content.Chunk chunk, Runnable demander) {
-            super.onContent(answer, chunk, demander);
+        /** Writes a piece of the response. */
+        void write(org.eclipse.jetty.client.Response reply, Content.Chunk chunk, Runnable demander) {
+            super.onContent(reply, chunk, demander);
         }
 
         @Override
-        public void onSuccess(org.eclipse.jetty.client.Response answer) {
+        public void onSuccess(org.eclipse.jetty.client.Response reply) {
             try {
-                writeEnd(answer);
+                writeEnd(reply);
             } catch (RuntimeException | Error e) {
                 failed(e);
             }
@@ -237,9 +237,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
             }
         }
 
-        /** Writes what is left of the answer; this is its callback. */
-        void writeEnd(org.eclipse.jetty.client.Response answer) {
-            super.onSuccess(answer);
+        /** Writes what is left of the response; this is its callback. */
+        void writeEnd(org.eclipse.jetty.client.Response reply) {
+            super.onSuccess(reply);
         }
 
         @Override
@@ -260,12 +260,12 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Passes an answer to a post on, unless it is a 403 that does not say that the sender has been removed.
+     * Passes a response to a post on, unless it is a 403 that does not say that the sender has been removed.
      *
      * <p>WIRE: etcd takes any 403 on a post for its removal, and stops for good. A proxy's 403 has other reasons, and
      * becomes a 502 with the proxy's words.
      */
-    private final class AnswerToPost extends Answer {
+    private final class ResponseToPost extends Answer {
         /** Longer than the words of a removal, and enough of a proxy's words for people. */
         private static final int MAX_BYTES = 256;
 
@@ -273,7 +273,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         private final Response response;
         private final ByteString.Output forbidden = ByteString.newOutput(MAX_BYTES);
 
-        AnswerToPost(
+        ResponseToPost(
                 RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
             super(request, onward, response, callback);
             this.request = request;
@@ -281,15 +281,15 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
 
         @Override
-        public void onBegin(org.eclipse.jetty.client.Response answer) {
+        public void onBegin(org.eclipse.jetty.client.Response reply) {
             posts.answering(request);
-            super.onBegin(answer);
+            super.onBegin(reply);
         }
 
         @Override
-        void write(org.eclipse.jetty.client.Response answer, Content.Chunk chunk, Runnable demander) {
-            if (answer.getStatus() != HttpStatus.FORBIDDEN_403) {
-                super.write(answer, chunk, demander);
+        void write(org.eclipse.jetty.client.Response reply, Content.Chunk chunk, Runnable demander) {
+            if (reply.getStatus() != HttpStatus.FORBIDDEN_403) {
+                super.write(reply, chunk, demander);
                 return;
             }
             ByteBuffer piece = chunk.getByteBuffer().slice();
@@ -300,9 +300,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
 
         @Override
-        void writeEnd(org.eclipse.jetty.client.Response answer) {
-            if (answer.getStatus() != HttpStatus.FORBIDDEN_403) {
-                super.writeEnd(answer);
+        void writeEnd(org.eclipse.jetty.client.Response reply) {
+            if (reply.getStatus() != HttpStatus.FORBIDDEN_403) {
+                super.writeEnd(reply);
                 return;
             }
             ByteString body = forbidden.toByteString();
@@ -321,31 +321,31 @@ public final class Forwarder extends ProxyHandler.Reverse {
     protected void onProxyToClientResponseComplete(
             Request request,
             org.eclipse.jetty.client.Request onward,
-            org.eclipse.jetty.client.Response answer,
+            org.eclipse.jetty.client.Response reply,
             Response response,
             Callback callback) {
-        posts.answered(request, answer.getStatus());
-        super.onProxyToClientResponseComplete(request, onward, answer, response, callback);
+        posts.answered(request, reply.getStatus());
+        super.onProxyToClientResponseComplete(request, onward, reply, response, callback);
     }
 
     @Override
     protected void onProxyToClientResponseFailure(
             Request request,
             org.eclipse.jetty.client.Request onward,
-            org.eclipse.jetty.client.Response answer,
+            org.eclipse.jetty.client.Response reply,
             Response response,
             Callback callback,
             Throwable failure) {
-        posts.answered(request, answer.getStatus());
+        posts.answered(request, reply.getStatus());
         ((RelayedRequest) request).abandon();
-        super.onProxyToClientResponseFailure(request, onward, answer, response, callback, failure);
+        super.onProxyToClientResponseFailure(request, onward, reply, response, callback, failure);
     }
 
     @Override
     protected void onServerToProxyResponseFailure(
             Request request,
             org.eclipse.jetty.client.Request onward,
-            org.eclipse.jetty.client.Response answer,
+            org.eclipse.jetty.client.Response reply,
             Response response,
             Callback callback,
             Throwable failure) {
@@ -364,7 +364,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         long suppressed = failures.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "no answer to {} {}, whose sender's connection is closed: {}; {} more since the last such line",
+                    "no response to {} {}, whose sender's connection is closed: {}; {} more since the last such line",
                     onward.getMethod(),
                     onward.getURI(),
                     Failures.brief(failure),

@@ -6,6 +6,9 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.Protocol;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.http.BodyType;
+import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.codec.DecodedSize;
 import dev.rafthttp.codec.FrameLimits;
 import dev.rafthttp.codec.MemoryBudget;
@@ -15,20 +18,17 @@ import dev.rafthttp.inbound.MessageRules;
 import dev.rafthttp.jetty.BodyPace;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.faults.PostFaults;
+import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
 import dev.rafthttp.server.connector.CertifiedPosts;
 import dev.rafthttp.server.connector.SnapshotSlots;
 import dev.rafthttp.server.connector.Visitors;
-import dev.rafthttp.admin.http.BodyType;
-import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.relay.faults.PostFaults;
-import dev.rafthttp.relay.traffic.DirectionCounts;
-import dev.rafthttp.relay.traffic.Traffic;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.Map;
@@ -49,7 +49,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decodes, checks and counts the messages that are posted to a stand-in, and counts what becomes of them. A message
+ * Decodes, checks and counts the messages that are posted to a member proxy, and counts what becomes of them. A message
  * that breaks a rule is refused and not passed on. Any thread.
  */
 public final class PostInspector {
@@ -61,7 +61,7 @@ public final class PostInspector {
     private static final String CHARGE = PostInspector.class.getName() + ".charge";
 
     private final ClusterId cluster;
-    private final MemberId standsFor;
+    private final MemberId proxied;
     private final Predicate<MemberId> removed;
     private final MessageRules rules;
     private final Traffic traffic;
@@ -79,12 +79,12 @@ public final class PostInspector {
     /**
      * @param removed whether a member has been removed from the cluster
      * @param limits for posts, the heads of snapshots, and senders
-     * @param received the memory for everything that all stand-ins receive. One sender may take half of it
+     * @param received the memory for everything that all member proxies receive. One sender may take half of it
      * @param faults made on purpose
      */
     public PostInspector(
             ClusterId cluster,
-            MemberId standsFor,
+            MemberId proxied,
             Predicate<MemberId> removed,
             Traffic traffic,
             Limits limits,
@@ -94,10 +94,10 @@ public final class PostInspector {
         for (DropReason each : DropReason.values()) {
             refusals.put(each, new LogLimiter(System::nanoTime));
         }
-        this.standsFor = standsFor;
+        this.proxied = proxied;
         this.faults = faults;
         this.removed = removed;
-        this.rules = new MessageRules(standsFor, removed);
+        this.rules = new MessageRules(proxied, removed);
         this.traffic = traffic;
         this.access = limits.access();
         this.maxMessageBytes = limits.heap().postBytes();
@@ -140,7 +140,7 @@ public final class PostInspector {
 
     /** WIRE: etcd keeps every other sender as a remote, and posts to the URLs that the sender announces. */
     private boolean isPeer(MemberId sender) {
-        return traffic.isKnown(sender) && !removed.test(sender) && !sender.equals(standsFor);
+        return traffic.isKnown(sender) && !removed.test(sender) && !sender.equals(proxied);
     }
 
     /** Opens the account of a request's memory, which is closed when the request ends, if not before. */
@@ -242,10 +242,10 @@ public final class PostInspector {
                 .acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "refused a request from {} at {} to the stand-in of member {} with \"{}\": {}; {} more since the last such line",
+                    "refused a request from {} at {} to the member proxy of member {} with \"{}\": {}; {} more since the last such line",
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
-                    standsFor,
+                    proxied,
                     refused.refusal().words(),
                     refused.why(),
                     suppressed);
@@ -259,10 +259,10 @@ public final class PostInspector {
         long suppressed = shortages.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "no room in the heap of {} bytes for a post to the stand-in of member {}: {}; {} more since the"
+                    "no room in the heap of {} bytes for a post to the member proxy of member {}: {}; {} more since the"
                             + " last such line",
                     Runtime.getRuntime().maxMemory(),
-                    standsFor,
+                    proxied,
                     cause.getMessage(),
                     suppressed);
         }
@@ -291,7 +291,7 @@ public final class PostInspector {
     ContentSourceRequestContent peek(Request request) {
         MemoryBudget.Charge charge = charge(request);
         return new ContentSourceRequestContent(
-                new SnapshotHead(
+                new SnapshotHeader(
                         request,
                         maxMessageBytes,
                         charge,
@@ -301,7 +301,7 @@ public final class PostInspector {
                 request.getHeaders().get(HttpHeader.CONTENT_TYPE));
     }
 
-    /** Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no answer. */
+    /** Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no response. */
     private boolean passes(Request request, ByteString head, MemoryBudget.Charge charge) {
         Refusal refusal = inspect(request, head, charge, true);
         if (refusal != null) {
@@ -356,12 +356,12 @@ public final class PostInspector {
             return refused(request, message, traffic.others(), DropReason.FROM_MISMATCH);
         }
         // A message without a sender is refused in any case, so any sender will do.
-        MemberId from = sender.orElse(standsFor);
+        MemberId from = sender.orElse(proxied);
         DropReason reason = isSnapshot
                 ? rules.checkReceivedSnapshot(message, from)
                 : rules.checkReceived(message, from, Lane.PIPELINE);
         if (reason != null) {
-            Refusal refusal = refused(request, message, traffic.of(from, standsFor), reason);
+            Refusal refusal = refused(request, message, traffic.of(from, proxied), reason);
             return removed.test(from) ? Refusal.POST_FROM_REMOVED_MEMBER : refusal;
         }
         if (!isPeer(from)) {
@@ -370,7 +370,7 @@ public final class PostInspector {
         if (!Visitors.isRoomFor(from, request.getConnectionMetaData())) {
             return Refusal.TOO_MANY_CONNECTIONS;
         }
-        DirectionCounts counts = traffic.of(from, standsFor);
+        DirectionCounts counts = traffic.of(from, proxied);
         counts.in(message.getType(), 1);
         traffic.tap().saw(message);
         if (isSnapshot ? faults.loses(message, from) : faults.takes(message, from)) {
@@ -388,14 +388,14 @@ public final class PostInspector {
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "refused a post of {} from member {} to member {}, which came from {} at {} to the stand-in of"
+                    "refused a post of {} from member {} to member {}, which came from {} at {} to the member proxy of"
                             + " member {}: {}; {} more since the last such line",
                     message.getType(),
                     Long.toHexString(message.getFrom()),
                     Long.toHexString(message.getTo()),
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
-                    standsFor,
+                    proxied,
                     reason.label(),
                     suppressed);
         }
@@ -419,17 +419,17 @@ public final class PostInspector {
         long suppressed = undecodables.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "a post from {} at {} to the stand-in of member {} has {}; {} more since the last such line",
+                    "a post from {} at {} to the member proxy of member {} has {}; {} more since the last such line",
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
-                    standsFor,
+                    proxied,
                     reason,
                     suppressed);
         }
     }
 
     private DirectionCounts sender(Request request) {
-        return named(request).map(id -> traffic.of(id, standsFor)).orElseGet(traffic::others);
+        return named(request).map(id -> traffic.of(id, proxied)).orElseGet(traffic::others);
     }
 
     /** There is a connection to the next hop. From now on a part of the message may have been written to it. */
@@ -438,7 +438,7 @@ public final class PostInspector {
     }
 
     /**
-     * The next hop begins to answer, so it has the body. The body's room is free before the sender gets the answer: a sender that
+     * The next hop begins to answer, so it has the body. The body's room is free before the sender gets the response: a sender that
      * posts one message after the other never finds the room taken by itself.
      */
     void answering(Request request) {
@@ -459,7 +459,7 @@ public final class PostInspector {
         }
     }
 
-    /** There is no answer, because a side broke or could not be reached. */
+    /** There is no response, because a side broke or could not be reached. */
     void failed(Request request) {
         CountedMessage message = CountedMessage.take(request);
         if (message != null) {

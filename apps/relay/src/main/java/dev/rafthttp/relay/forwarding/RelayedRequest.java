@@ -9,7 +9,7 @@ import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request on its way to the next hop. If the answer comes before the end of the body, {@link #leave} takes the body away from the
+ * A request on its way to the next hop. If the response comes before the end of the body, {@link #leave} takes the body away from the
  * next hop's reader, which gets a failure, and {@link #rest} gives what is left of the body to another reader.
  *
  * <p>Any thread. Jetty reads the connection within {@code read}, {@code demand} and {@code fail}, and two threads must

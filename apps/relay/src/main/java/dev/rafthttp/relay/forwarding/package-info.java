@@ -1,4 +1,4 @@
-/** Checks the requests to a front, except streams, and passes them on to the member behind it. */
+/** Checks the requests to a frontend, except streams, and passes them on to the member behind it. */
 @NullMarked
 package dev.rafthttp.relay.forwarding;
 

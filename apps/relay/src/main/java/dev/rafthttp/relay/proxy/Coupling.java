@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   relay             sink                           source
- *   alone             B asks at A's front, waits     dialled then; its answer is B's answer
- *   beside the reader B asks at A's front, waits     the other relay's push is accepted then; its first byte is B's answer
+ *   alone             B asks at A's frontend, waits     dialled then; its response is B's response
+ *   beside the reader B asks at A's frontend, waits     the other relay's push is accepted then; its first byte is B's response
  *   beside the writer dialled, again and again       dialled when the sink is open
  * </pre>
  *
@@ -131,7 +131,7 @@ final class Coupling {
         }
     }
 
-    /** One of the members is gone: nothing is dialled any more. Its streams end with its stand-in. */
+    /** One of the members is gone: nothing is dialled any more. Its streams end with its proxy. */
     void close() {
         act(() -> {
             PeerUnreachableException removed =

@@ -17,13 +17,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * All couplings. Passes each event of a stand-in's stream to the coupling that the stream belongs to. Any thread.
+ * All couplings. Passes each event of a member proxy's stream to the coupling that the stream belongs to. Any thread.
  *
- * <p>For a link from A to B, the source is the stream from A to B's stand-in, and the sink is the stream from A's
- * stand-in to B. This holds in both forms of a relay.
+ * <p>For a link from A to B, the source is the stream from A to B's proxy, and the sink is the stream from A's
+ * member proxy to B. This holds in both forms of a relay.
  */
 final class Couplings {
-    /** What the stand-in of a member announces until the member has announced its own version. */
+    /** What the member proxy of a member announces until the member has announced its own version. */
     static final ServerVersion UNTOLD = new ServerVersion(3, 6, 0);
 
     private final Topology topology;
@@ -32,10 +32,10 @@ final class Couplings {
     private final RelayEvents events;
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
 
-    /** The etcd versions that the members have announced. Their stand-ins announce the same. */
+    /** The etcd versions that the members have announced. Their member proxies announce the same. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
-    /** @param streams gives the streams of a member's stand-in, if there is one now */
+    /** @param streams gives the streams of a member's proxy, if there is one now */
     Couplings(
             Topology topology,
             Function<MemberId, Optional<StreamControl>> streams,
@@ -47,15 +47,15 @@ final class Couplings {
         this.events = events;
     }
 
-    /** The coupler for the stand-in of a member. */
-    StreamCoupler of(MemberId standsFor) {
-        return new StandInCoupler(standsFor);
+    /** The coupler for the member proxy of a member. */
+    StreamCoupler of(MemberId proxied) {
+        return new ProxyCoupler(proxied);
     }
 
-    /** A member's stand-in begins to talk to another member. Call once, until one of them is forgotten. */
-    void met(MemberId standsFor, MemberId other) {
+    /** A member's proxy begins to talk to another member. Call once, until one of them is forgotten. */
+    void met(MemberId proxied, MemberId other) {
         Stream.of(StreamType.values())
-                .forEach(type -> coupling(new Link(standsFor, other, type)).start());
+                .forEach(type -> coupling(new Link(proxied, other, type)).start());
     }
 
     /** The etcd version that a member has announced; empty before its first stream. */
@@ -110,19 +110,19 @@ final class Couplings {
         });
     }
 
-    private final class StandInCoupler implements StreamCoupler {
-        private final MemberId standsFor;
+    private final class ProxyCoupler implements StreamCoupler {
+        private final MemberId proxied;
 
-        StandInCoupler(MemberId standsFor) {
-            this.standsFor = standsFor;
+        ProxyCoupler(MemberId proxied) {
+            this.proxied = proxied;
         }
 
         private Link source(MemberId peer, StreamType type) {
-            return new Link(peer, standsFor, type);
+            return new Link(peer, proxied, type);
         }
 
         private Link sink(MemberId peer, StreamType type) {
-            return new Link(standsFor, peer, type);
+            return new Link(proxied, peer, type);
         }
 
         @Override
@@ -132,7 +132,7 @@ final class Couplings {
 
         @Override
         public Optional<ServerVersion> announcedVersion() {
-            return Optional.of(versionOf(standsFor).orElse(UNTOLD));
+            return Optional.of(versionOf(proxied).orElse(UNTOLD));
         }
 
         @Override
@@ -179,7 +179,7 @@ final class Couplings {
 
         @Override
         public void refused(MemberId peer, StreamType type, RaftTransportException cause) {
-            events.dialFailed(peer, standsFor, type, cause);
+            events.dialFailed(peer, proxied, type, cause);
             if (topology.isDirect(peer)) {
                 tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
             } else {

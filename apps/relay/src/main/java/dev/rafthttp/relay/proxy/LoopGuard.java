@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.LogLimiter;
-import dev.rafthttp.admin.http.RefusedBody;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses requests that this relay itself has sent. They come back if a next hop leads to a front of the relay,
+ * Refuses requests that this relay itself has sent. They come back if a next hop leads to a frontend of the relay,
  * and would circle without end. The options are checked for that, but an address translation, or a name that
  * changes, shows only here.
  *
@@ -27,16 +27,16 @@ final class LoopGuard extends Handler.Wrapper {
 
     private final LogLimiter refusals = new LogLimiter(System::nanoTime);
     private final String relay;
-    private final MemberId standsFor;
+    private final MemberId proxied;
 
     /**
      * @param relay this run's name in {@code Via}
-     * @param standsFor the member at whose front it is
+     * @param proxied the member at whose frontend it is
      */
-    LoopGuard(String relay, MemberId standsFor, Handler front) {
-        super(front);
+    LoopGuard(String relay, MemberId proxied, Handler frontend) {
+        super(frontend);
         this.relay = relay;
-        this.standsFor = standsFor;
+        this.proxied = proxied;
     }
 
     @Override
@@ -49,11 +49,11 @@ final class LoopGuard extends Handler.Wrapper {
         long suppressed = refusals.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "{} {} has come back to this relay, at the front of member {}: its next hop is a front of the relay itself."
+                    "{} {} has come back to this relay, at the frontend of member {}: its next hop is a frontend of the relay itself."
                             + " Set the next hop to an address where a member listens; {} more since the last such line",
                     request.getMethod(),
                     request.getHttpURI().getPath(),
-                    standsFor,
+                    proxied,
                     suppressed);
         }
         response.setStatus(HttpStatus.LOOP_DETECTED_508);
@@ -61,7 +61,7 @@ final class LoopGuard extends Handler.Wrapper {
         Content.Sink.write(
                 response,
                 true,
-                "the relay's next hop is the relay itself, at the front of member " + standsFor + "\n",
+                "the relay's next hop is the relay itself, at the frontend of member " + proxied + "\n",
                 RefusedBody.lingering(request, response, callback));
         return true;
     }

@@ -15,21 +15,21 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Reports as events which streams, posts and snapshots a front refuses, with the text of the answer. Either the relay
+ * Reports as events which streams, posts and snapshots a frontend refuses, with the text of the response. Either the relay
  * has refused them, or the member behind it. Any thread.
  */
 final class RefusalWatch extends Handler.Wrapper {
-    private final MemberId front;
+    private final MemberId frontend;
     private final Predicate<MemberId> isKnown;
     private final RelayEvents events;
 
     /**
-     * @param front the member at whose front this is
+     * @param frontend the member at whose frontend this is
      * @param isKnown which senders events may name, so that requests cannot make up any number of them
      */
-    RefusalWatch(MemberId front, Predicate<MemberId> isKnown, RelayEvents events, Handler next) {
+    RefusalWatch(MemberId frontend, Predicate<MemberId> isKnown, RelayEvents events, Handler next) {
         super(next);
-        this.front = front;
+        this.frontend = frontend;
         this.isKnown = isKnown;
         this.events = events;
     }
@@ -61,7 +61,7 @@ final class RefusalWatch extends Handler.Wrapper {
         }
     }
 
-    /** An answer whose words are kept if it is a refusal. */
+    /** A response whose words are kept if it is a refusal. */
     private final class WatchedResponse extends Response.Wrapper {
         /** Enough of the words of a member or a proxy for people. */
         private static final int MAX_BYTES = 256;
@@ -79,7 +79,7 @@ final class RefusalWatch extends Handler.Wrapper {
             if (HttpStatus.isClientError(getStatus()) || HttpStatus.isServerError(getStatus())) {
                 keep(content);
                 if (last) {
-                    events.requestRefused(front, sender(getRequest()), kind, getStatus(), text());
+                    events.requestRefused(frontend, sender(getRequest()), kind, getStatus(), text());
                 }
             }
             super.write(last, content, callback);

@@ -3,9 +3,9 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.Repeated;
+import dev.rafthttp.member.MemberId;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,8 @@ public final class RelayEvents implements Coupling.Listener {
     private final Repeated<Dial, String> dials;
     private final Repeated<Refusal, String> refusals;
 
-    private record Member(MemberId member, String name, List<URI> front, Optional<URI> target, Optional<URI> uplink) {}
+    private record Member(
+            MemberId member, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink) {}
 
     private record MemberRemoved(MemberId member, Optional<MemberId> toldBy, String reason) {}
 
@@ -40,18 +41,18 @@ public final class RelayEvents implements Coupling.Listener {
 
     private record Delay(MemberId from, MemberId to, double score, long delayNanos, long usualNanos, int lostStreams) {}
 
-    /** A dial of the relay's: which lane, of which stand-in, to which member's next hop. */
-    private record Dial(MemberId member, String nextHop, MemberId standIn, StreamType type) {}
+    /** A dial of the relay's: which lane, of which member proxy, to which member's next hop. */
+    private record Dial(MemberId member, String nextHop, MemberId proxy, StreamType type) {}
 
     private record DialFailed(
-            MemberId member, String nextHop, MemberId standIn, String lane, String reason, long dials, long total) {}
+            MemberId member, String nextHop, MemberId proxy, String lane, String reason, long dials, long total) {}
 
     /** Requests that were refused. */
     private record Refusal(
-            MemberId front, Optional<MemberId> from, RequestKind request, int status, boolean isContest) {}
+            MemberId frontend, Optional<MemberId> from, RequestKind request, int status, boolean isContest) {}
 
     private record RequestRefused(
-            MemberId front,
+            MemberId frontend,
             Optional<MemberId> from,
             String request,
             int status,
@@ -59,7 +60,7 @@ public final class RelayEvents implements Coupling.Listener {
             long requests,
             long total) {}
 
-    /** What a request to a front is for. */
+    /** What a request to a frontend is for. */
     enum RequestKind {
         STREAM,
         POST,
@@ -89,7 +90,7 @@ public final class RelayEvents implements Coupling.Listener {
                         new DialFailed(
                                 dial.member(),
                                 dial.nextHop(),
-                                dial.standIn(),
+                                dial.proxy(),
                                 dial.type().label(),
                                 reason,
                                 count,
@@ -100,7 +101,7 @@ public final class RelayEvents implements Coupling.Listener {
                         refusal.isContest() ? "member-contested" : "request-refused",
                         refusal.toString(),
                         new RequestRefused(
-                                refusal.front(),
+                                refusal.frontend(),
                                 refusal.from(),
                                 refusal.request().label(),
                                 refusal.status(),
@@ -109,7 +110,7 @@ public final class RelayEvents implements Coupling.Listener {
                                 total)));
     }
 
-    /** A member was added, or has another front or next hop. */
+    /** A member was added, or has another frontend or next hop. */
     void memberPut(RelayMember member, boolean isNew) {
         Optional<URI> nextHop = Optional.of(member.nextHop());
         boolean isDirect = topology.isDirect(member.id());
@@ -118,7 +119,7 @@ public final class RelayEvents implements Coupling.Listener {
                 new Member(
                         member.id(),
                         member.name(),
-                        member.fronts(),
+                        member.frontends(),
                         nextHop.filter(url -> isDirect),
                         nextHop.filter(url -> !isDirect)));
     }
@@ -142,28 +143,26 @@ public final class RelayEvents implements Coupling.Listener {
                 new LaneDetached(link.from(), link.to(), link.type().label(), String.valueOf(cause.getMessage())));
     }
 
-    /** The way from a member's stand-in to another member became slow, or is no longer slow. */
+    /** The way from a member's proxy to another member became slow, or is no longer slow. */
     void slow(MemberId from, MemberId to, LinkStatus link) {
         lanes.add(
-                link.slow() ? "peer-slow" : "peer-well",
+                link.slow() ? "peer-slow" : "peer-recovered",
                 new Delay(from, to, link.score(), link.delayNanos(), link.usualNanos(), link.lostStreams()));
     }
 
-    /** A stream that a stand-in dialled at a member's next hop was not accepted. */
-    void dialFailed(MemberId member, MemberId standIn, StreamType type, Throwable cause) {
+    /** A stream that a member proxy dialled at a member's next hop was not accepted. */
+    void dialFailed(MemberId member, MemberId proxy, StreamType type, Throwable cause) {
         dials.add(
-                new Dial(member, topology.nextHopName(member), standIn, type),
-                String.valueOf(cause.getMessage()),
-                later);
+                new Dial(member, topology.nextHopName(member), proxy, type), String.valueOf(cause.getMessage()), later);
     }
 
     /**
-     * A request to a front was answered with a refusal, by the relay or by the member behind it.
+     * A request to a frontend was answered with a refusal, by the relay or by the member behind it.
      *
      * @param from the member that asked, if the relay knows it
      */
-    void requestRefused(MemberId front, Optional<MemberId> from, RequestKind request, int status, String reason) {
+    void requestRefused(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
         boolean isContest = reason.startsWith(Protocol.MEMBER_CONTESTED);
-        refusals.add(new Refusal(front, from, request, status, isContest), reason, later);
+        refusals.add(new Refusal(frontend, from, request, status, isContest), reason, later);
     }
 }

@@ -9,11 +9,11 @@ import java.util.List;
  *
  * @param id the member
  * @param name what users call it
- * @param fronts its advertised peer URLs, where the other members look for it; 1 or more
+ * @param frontends its advertised peer URLs, where the other members look for it; 1 or more
  * @param nextHop where the relay reaches it: the member's target, or the uplink of the relay beside it
  */
-public record RelayMember(MemberId id, String name, List<URI> fronts, URI nextHop) {
+public record RelayMember(MemberId id, String name, List<URI> frontends, URI nextHop) {
     public RelayMember {
-        fronts = List.copyOf(fronts);
+        frontends = List.copyOf(frontends);
     }
 }

@@ -12,14 +12,14 @@ import java.util.Optional;
  * Where this relay stands: alone in front of a whole cluster, or beside one member with other relays at the ends of uplinks.
  * Immutable.
  *
- * <p>If the relay is alone, each stand-in talks to all other members. If it stands beside a member, the stand-ins of
- * the other members talk only to that member, and its own stand-in talks to the others over the uplinks. One rule holds
+ * <p>If the relay is alone, each member proxy talks to all other members. If it stands beside a member, the member proxies of
+ * the other members talk only to that member, and its own member proxy talks to the others over the uplinks. One rule holds
  * in both cases: <em>a message that A sent leaves by the transport that stands for A</em>.
  *
  * @param cluster all members' cluster
  * @param local the member beside it; empty if the relay is alone
  * @param listenUplink where it listens for the other relays; there is one if there is a local member
- * @param tls at every front, target and uplink; empty: at none
+ * @param tls at every frontend, target and uplink; empty: at none
  */
 public record Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI> listenUplink, Optional<PeerTls> tls) {
     /** The scheme of every URL of a member. */
@@ -32,14 +32,14 @@ public record Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI
         return local.isPresent() && local.get().equals(id);
     }
 
-    /** Where the stand-in of a member listens. */
+    /** Where the member proxy of a member listens. */
     public List<URI> listens(RelayMember member) {
-        return isLocal(member.id()) ? List.of(listenUplink.orElseThrow()) : member.fronts();
+        return isLocal(member.id()) ? List.of(listenUplink.orElseThrow()) : member.frontends();
     }
 
-    /** Whether the stand-in of one member talks to the other member. */
-    boolean arePeers(MemberId standsFor, MemberId other) {
-        return !standsFor.equals(other) && (local.isEmpty() || isLocal(standsFor) || isLocal(other));
+    /** Whether the member proxy of one member talks to the other member. */
+    boolean arePeers(MemberId proxied, MemberId other) {
+        return !proxied.equals(other) && (local.isEmpty() || isLocal(proxied) || isLocal(other));
     }
 
     /** Whether a member is reached directly, and not at the end of an uplink. */

@@ -1,4 +1,4 @@
-/** Stand-ins: what one member sees in place of the others, and the way between them. */
+/** Member proxies: what one member sees in place of the others, and the way between them. */
 @NullMarked
 package dev.rafthttp.relay.proxy;
 

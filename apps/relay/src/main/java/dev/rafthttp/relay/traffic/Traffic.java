@@ -2,11 +2,11 @@ package dev.rafthttp.relay.traffic;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.PeerMetrics;
 import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.tap.Tap;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
@@ -88,11 +88,11 @@ public final class Traffic {
     }
 
     /** The streams of the transport that stands for a member. */
-    public TransportMetrics streamsOf(MemberId standsFor) {
+    public TransportMetrics streamsOf(MemberId proxied) {
         TransportMetrics counts = new TransportMetrics() {
             @Override
             public PeerMetrics forPeer(MemberId peer) {
-                return new StreamCounts(of(peer, standsFor), of(standsFor, peer));
+                return new StreamCounts(of(peer, proxied), of(proxied, peer));
             }
 
             @Override
@@ -100,7 +100,7 @@ public final class Traffic {
                 Traffic.this.exchangeFailed();
             }
         };
-        return counts.and(metrics.apply(standsFor));
+        return counts.and(metrics.apply(proxied));
     }
 
     private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerMetrics {

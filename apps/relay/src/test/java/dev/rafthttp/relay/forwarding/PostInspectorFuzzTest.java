@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.faults.PostFaults;
+import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.testkit.Pieces;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.fixture.NoConnection;
-import dev.rafthttp.relay.faults.PostFaults;
-import dev.rafthttp.relay.traffic.Traffic;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ public class PostInspectorFuzzTest {
         private final Map<String, Object> attributes = new HashMap<>();
         private final List<Integer> statuses = new ArrayList<>();
         private final List<Runnable> atEnd = new ArrayList<>();
-        private int answers;
+        private int responses;
 
         Post(byte[] input) {
             this.input = input;
@@ -73,13 +73,13 @@ public class PostInspectorFuzzTest {
         void check() {
             List<Request> onward = new ArrayList<>();
             INSPECTOR.collect(
-                    Doing.as(Request.class, this::answerOfRequest),
-                    Doing.as(Response.class, this::answerOfResponse),
-                    Callback.from(() -> answers++),
+                    Doing.as(Request.class, this::responseOfRequest),
+                    Doing.as(Response.class, this::responseOfResponse),
+                    Callback.from(() -> responses++),
                     onward::add);
 
-            assertThat(onward.size() + answers).isEqualTo(1);
-            assertThat(statuses).hasSize(answers);
+            assertThat(onward.size() + responses).isEqualTo(1);
+            assertThat(statuses).hasSize(responses);
             if (onward.isEmpty()) {
                 assertThat(statuses.get(0)).isIn(400, 403, 404, 412, 413, 503);
             } else {
@@ -109,7 +109,7 @@ public class PostInspectorFuzzTest {
             }
         }
 
-        private Object answerOfRequest(String method, Object[] given) {
+        private Object responseOfRequest(String method, Object[] given) {
             return switch (method) {
                 case "getHeaders" -> HttpFields.EMPTY;
                 case "getLength" -> -1L;
@@ -132,7 +132,7 @@ public class PostInspectorFuzzTest {
             };
         }
 
-        private Object answerOfResponse(String method, Object[] given) {
+        private Object responseOfResponse(String method, Object[] given) {
             switch (method) {
                 case "setStatus" -> statuses.add((Integer) given[0]);
                 case "getHeaders" -> {

@@ -3,6 +3,7 @@ package dev.rafthttp.relay.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.StreamType;
+import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
@@ -12,7 +13,6 @@ import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.relay.fixture.Relays;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -45,18 +45,18 @@ class CouplingsTest {
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}));
     private final StreamCoupler ofA = couplings.of(Relays.A);
 
-    /** The streams of a stand-in that has no peer any more. */
+    /** The streams of a member proxy that has no peer any more. */
     private final class Streams implements StreamControl {
-        private final MemberId standsFor;
+        private final MemberId proxied;
 
-        Streams(MemberId standsFor) {
-            this.standsFor = standsFor;
+        Streams(MemberId proxied) {
+            this.proxied = proxied;
         }
 
         @Override
         public void dial(MemberId peer, StreamType lane) {
-            dials.add(standsFor + " to " + peer + " " + lane);
-            couplings.of(standsFor).refused(peer, lane, REMOVED);
+            dials.add(proxied + " to " + peer + " " + lane);
+            couplings.of(proxied).refused(peer, lane, REMOVED);
         }
 
         @Override
@@ -72,7 +72,7 @@ class CouplingsTest {
         @Override
         public void close(MemberId peer, StreamType lane, Direction direction, Throwable cause) {
             if (direction == Direction.OUTBOUND) {
-                closed.add(standsFor + " to " + peer + " " + lane);
+                closed.add(proxied + " to " + peer + " " + lane);
             }
         }
     }

@@ -42,10 +42,10 @@ class TopologyTest {
 
     @Test
     void shouldListenAtTheUplinkWhenStandingForTheMemberBesideIt() {
-        URI front = URI.create("http://127.0.0.1:11380");
+        URI frontend = URI.create("http://127.0.0.1:11380");
         URI nextHop = URI.create("http://127.0.0.1:21380");
 
-        assertThat(BESIDE_A.listens(Relays.member(Relays.A, front, nextHop))).isEqualTo(List.of(UPLINK));
-        assertThat(BESIDE_A.listens(Relays.member(Relays.B, front, nextHop))).isEqualTo(List.of(front));
+        assertThat(BESIDE_A.listens(Relays.member(Relays.A, frontend, nextHop))).isEqualTo(List.of(UPLINK));
+        assertThat(BESIDE_A.listens(Relays.member(Relays.B, frontend, nextHop))).isEqualTo(List.of(frontend));
     }
 }

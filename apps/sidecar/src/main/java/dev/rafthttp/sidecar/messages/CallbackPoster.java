@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.client.connector.AnyHostClient;
 import com.google.protobuf.CodedOutputStream;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Backoff;
 import dev.rafthttp.runtime.TokenFile;
-import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.sidecarclient.FollowedCa;
 import dev.rafthttp.sidecarclient.LocalConnector;
 import dev.rafthttp.tls.TrustedCa;

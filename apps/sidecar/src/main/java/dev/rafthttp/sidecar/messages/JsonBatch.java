@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.admin.events.EventLog;
 import com.google.gson.JsonObject;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.MemberId;
 import java.util.Locale;
@@ -75,7 +75,7 @@ public final class NodeEvents {
     /** A peer became slow, or is no longer slow. */
     public void slow(MemberId peer, LinkStatus link) {
         activity.add(
-                link.slow() ? "peer-slow" : "peer-well",
+                link.slow() ? "peer-slow" : "peer-recovered",
                 new Delay(peer, link.score(), link.delayNanos(), link.usualNanos(), link.lostStreams()));
     }
 

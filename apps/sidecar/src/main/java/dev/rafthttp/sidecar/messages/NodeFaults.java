@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.admin.faults.Way;
-import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.faults.Way;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.member.MemberId;

@@ -43,7 +43,7 @@ public final class NodeInbox {
     private long turn;
 
     private int messages;
-    private int heldBack;
+    private int backpressured;
     private long bytes;
     private boolean closed;
     private long taken;
@@ -56,11 +56,11 @@ public final class NodeInbox {
      *
      * @param messages how many messages wait for the node
      * @param bytes their size
-     * @param heldBack how many more messages wait for room: one for each stream and post that is not read meanwhile
+     * @param backpressured how many more messages wait for room: one for each stream and post that is not read meanwhile
      * @param taken how many messages were handed over to the node since the start
      * @param inDoubt how many of these were being written when the reader's connection was lost
      */
-    public record Status(int messages, long bytes, int heldBack, long taken, long inDoubt) {}
+    public record Status(int messages, long bytes, int backpressured, long taken, long inDoubt) {}
 
     /** Takes the messages. */
     interface Consumer {
@@ -106,9 +106,9 @@ public final class NodeInbox {
                 throw closing();
             }
             PeerQueue queue = queueOf(sender);
-            if (queue.firstHeldBack() != null || !hasRoom(weight)) {
+            if (queue.firstBackpressured() != null || !hasRoom(weight)) {
                 CompletionStage<Void> stage = queue.holdBack(message);
-                heldBack++;
+                backpressured++;
                 return stage;
             }
             queue.add(message, weight);
@@ -200,17 +200,17 @@ public final class NodeInbox {
      * @param peers how many peers share the inbox
      */
     private void admitWithinShares(long peers, List<CompletableFuture<Void>> admitted) {
-        if (heldBack == 0) {
+        if (backpressured == 0) {
             return;
         }
         for (PeerQueue queue : turns) {
-            Message next = queue.firstHeldBack();
+            Message next = queue.firstBackpressured();
             while (next != null
                     && hasRoom(DecodedSize.weight(next))
                     && queue.size() * peers < maxMessages
                     && queue.bytes() * peers < maxBytes) {
                 admit(queue, admitted);
-                next = queue.firstHeldBack();
+                next = queue.firstBackpressured();
             }
         }
     }
@@ -218,13 +218,13 @@ public final class NodeInbox {
     private void admit(PeerQueue queue, List<CompletableFuture<Void>> admitted) {
         long before = queue.bytes();
         queue.admit(admitted);
-        heldBack--;
+        backpressured--;
         messages++;
         bytes += queue.bytes() - before;
     }
 
     synchronized boolean isEmpty() {
-        return messages == 0 && heldBack == 0;
+        return messages == 0 && backpressured == 0;
     }
 
     /** How many messages wait for the node. */
@@ -241,7 +241,7 @@ public final class NodeInbox {
     }
 
     public synchronized Status status() {
-        return new Status(messages, bytes, heldBack, taken, inDoubt);
+        return new Status(messages, bytes, backpressured, taken, inDoubt);
     }
 
     /** Refuses all further messages. The stages of messages that wait for room fail. */
@@ -250,7 +250,7 @@ public final class NodeInbox {
         synchronized (this) {
             closed = true;
             turns.forEach(queue -> queue.refuse(refused));
-            heldBack = 0;
+            backpressured = 0;
         }
         refused.forEach(stage -> stage.completeExceptionally(closing()));
     }

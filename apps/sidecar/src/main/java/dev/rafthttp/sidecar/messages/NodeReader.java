@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.admin.http.ConnectionWatch;
+import dev.rafthttp.runtime.Handover;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -39,7 +39,7 @@ final class NodeReader implements Callback {
 
     private final NodeInbox inbox;
     private final MessageBatch batch;
-    private final Response answer;
+    private final Response response;
     private final Callback exchange;
     private final EndPoint connection;
     private final Consumer<NodeReader> hungUp;
@@ -74,14 +74,14 @@ final class NodeReader implements Callback {
     NodeReader(
             NodeInbox inbox,
             MessageBatch batch,
-            Response answer,
+            Response response,
             Callback exchange,
             EndPoint connection,
             Executor executor,
             Consumer<NodeReader> hungUp) {
         this.inbox = inbox;
         this.batch = batch;
-        this.answer = answer;
+        this.response = response;
         this.exchange = exchange;
         this.connection = connection;
         this.hungUp = hungUp;
@@ -93,7 +93,7 @@ final class NodeReader implements Callback {
 
     /** Sends the head of the response, and then the messages. */
     void open() {
-        answer.write(false, BufferUtil.EMPTY_BUFFER, this);
+        response.write(false, BufferUtil.EMPTY_BUFFER, this);
         watch.start();
     }
 
@@ -184,7 +184,7 @@ final class NodeReader implements Callback {
     /** Writes a piece. Returns false if the write is still under way; its completion then owns the token. */
     private boolean write(ByteBuffer piece) {
         write.set(Write.STARTED);
-        answer.write(false, piece, this);
+        response.write(false, piece, this);
         if (!write.compareAndSet(Write.STARTED, Write.UNDER_WAY)) {
             return true;
         }

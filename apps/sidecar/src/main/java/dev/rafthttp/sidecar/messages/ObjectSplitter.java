@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.codec.MemoryBudget;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 

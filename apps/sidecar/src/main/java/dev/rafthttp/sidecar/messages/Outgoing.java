@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.codec.FrameLimits;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.codec.MessageDecoder;
@@ -9,7 +10,6 @@ import dev.rafthttp.inbound.MessageRules;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.admin.tap.Tap;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the node's messages to its peers, after checking them. Any thread. */

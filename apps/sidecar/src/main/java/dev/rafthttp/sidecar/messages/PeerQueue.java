@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 final class PeerQueue {
     private final MemberId peer;
     private final ArrayDeque<Message> waiting = new ArrayDeque<>();
-    private final ArrayDeque<HeldBack> heldBack = new ArrayDeque<>(0);
+    private final ArrayDeque<Backpressured> backpressured = new ArrayDeque<>(0);
     private long bytes;
     private long turn;
 
     /** A message that waits for room, and the stage for which its stream or post waits. */
-    private record HeldBack(Message message, CompletableFuture<Void> taken) {}
+    private record Backpressured(Message message, CompletableFuture<Void> taken) {}
 
     /** @param turn the turn of the first message */
     PeerQueue(MemberId peer, long turn) {
@@ -48,7 +48,7 @@ final class PeerQueue {
     }
 
     boolean isEmpty() {
-        return waiting.isEmpty() && heldBack.isEmpty();
+        return waiting.isEmpty() && backpressured.isEmpty();
     }
 
     /** Adds a message that has room. No message may be held back. */
@@ -60,20 +60,20 @@ final class PeerQueue {
     /** Adds a message that has no room. Returns its stage. */
     CompletableFuture<Void> holdBack(Message message) {
         CompletableFuture<Void> taken = new CompletableFuture<>();
-        heldBack.add(new HeldBack(message, taken));
+        backpressured.add(new Backpressured(message, taken));
         return taken;
     }
 
     /** The first message that is held back; null if there is none. */
-    @Nullable Message firstHeldBack() {
-        HeldBack first = heldBack.peek();
+    @Nullable Message firstBackpressured() {
+        Backpressured first = backpressured.peek();
         return first == null ? null : first.message;
     }
 
     /** Gives room to the first message that is held back. Adds its stage to a list. */
     void admit(List<CompletableFuture<Void>> stages) {
-        stages.add(heldBack.element().taken);
-        HeldBack first = heldBack.remove();
+        stages.add(backpressured.element().taken);
+        Backpressured first = backpressured.remove();
         add(first.message, DecodedSize.weight(first.message));
     }
 
@@ -88,12 +88,12 @@ final class PeerQueue {
 
     /** Removes the messages that are held back, and adds their stages to a list. */
     void refuse(List<CompletableFuture<Void>> stages) {
-        heldBack.forEach(each -> stages.add(each.taken));
-        heldBack.clear();
+        backpressured.forEach(each -> stages.add(each.taken));
+        backpressured.clear();
     }
 
     @Override
     public String toString() {
-        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + heldBack.size() + " held back";
+        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + backpressured.size() + " held back";
     }
 }

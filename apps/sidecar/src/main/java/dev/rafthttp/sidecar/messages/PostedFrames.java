@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.codec.FrameDecoder;
 import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.error.CorruptFrameException;
@@ -8,7 +9,6 @@ import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.admin.http.RequestBody;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
@@ -21,7 +21,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
 
     private final PostedMessages posted;
     private MessageDecoder decoder;
-    private final FramingMistake mistake = new FramingMistake();
+    private final FramingError invalid = new FramingError();
     private long offset;
 
     /** Whether a message is being sent. It stays true if that threw an exception. */
@@ -39,7 +39,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
             posted.answerEarly();
             return false;
         }
-        mistake.look(arrived);
+        invalid.look(arrived);
         try {
             decoder.decode(arrived, this);
             return true;
@@ -66,19 +66,19 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
     }
 
     /**
-     * Refuses the body. A mistake of the node's author is looked for only in the first frame, because it would show
+     * Refuses the body. An error of the node's author is looked for only in the first frame, because it would show
      * there.
      */
     private void refuse(int status, String error) {
         decoder.close();
-        Optional<String> recognized = offset == 0 ? mistake.recognized() : Optional.empty();
+        Optional<String> recognized = offset == 0 ? invalid.recognized() : Optional.empty();
         if (recognized.isPresent()) {
             posted.refuse(HttpStatus.BAD_REQUEST_400, "there is no frame at offset 0: " + recognized.get());
         } else {
             boolean isLength = status == HttpStatus.PAYLOAD_TOO_LARGE_413 && offset == 0;
             posted.refuse(
                     status,
-                    error + (isLength ? mistake.reversed().map("; "::concat).orElse("") : ""));
+                    error + (isLength ? invalid.reversed().map("; "::concat).orElse("") : ""));
         }
     }
 
@@ -97,7 +97,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
         offset = decoder.offset();
     }
 
-    /** The transport does not block, and neither does an answer. */
+    /** The transport does not block, and neither does a response. */
     @Override
     public boolean mayBlock() {
         return false;
@@ -112,7 +112,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
     public void end() {
         if (decoder.isAtFrameBoundary()) {
             decoder.close();
-            posted.answer();
+            posted.reply();
         } else {
             refuse(
                     HttpStatus.BAD_REQUEST_400,

@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.error.NoRoomException;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
 
@@ -81,7 +81,7 @@ public final class PostedJson implements RequestBody.Sink {
                     "the body ends at offset " + objects.offset()
                             + " without an object: expected one or more, each a raftpb.Message in JSON");
         } else {
-            posted.answer();
+            posted.reply();
         }
     }
 

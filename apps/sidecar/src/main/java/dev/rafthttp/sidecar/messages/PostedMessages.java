@@ -2,15 +2,15 @@ package dev.rafthttp.sidecar.messages;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.admin.http.ErrorGuard;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.FatalErrors;
 import dev.rafthttp.runtime.LogLimiter;
-import dev.rafthttp.admin.http.ErrorGuard;
-import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.admin.json.Documents;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -101,13 +101,13 @@ public final class PostedMessages {
     }
 
     /** Answers with the counts. */
-    void answer() {
-        Json.answer(response, callback, HttpStatus.OK_200, counts());
+    void reply() {
+        Json.respond(response, callback, HttpStatus.OK_200, counts());
     }
 
     /** Answers with the counts before the end of the body. */
     void answerEarly() {
-        RefusedBody.answer(request, response, callback, HttpStatus.OK_200, counts());
+        RefusedBody.respond(request, response, callback, HttpStatus.OK_200, counts());
     }
 
     /** Answers with an error, and with the counts, because the messages before the error have been sent. */

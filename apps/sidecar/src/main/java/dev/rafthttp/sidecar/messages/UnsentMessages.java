@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.admin.events.Repeated;
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.LogLimiter;
-import dev.rafthttp.admin.events.Repeated;
-import dev.rafthttp.admin.json.MessageText;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,7 @@ public final class UnsentMessages {
 
     private final Repeated<DropReason, Message> dropped;
 
-    /** One limiter per reason, so that one mistake of the node does not hide another. */
+    /** One limiter per reason, so that one error of the node does not hide another. */
     private final Map<DropReason, LogLimiter> logs = new EnumMap<>(DropReason.class);
 
     /** The data of an event. Type, from and to are those of the last message. */

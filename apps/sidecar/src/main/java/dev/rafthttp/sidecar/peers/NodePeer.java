@@ -2,9 +2,9 @@ package dev.rafthttp.sidecar.peers;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.HttpUrl;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,27 +46,27 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
      * Reads {@code {"urls": […], "dialect": "push"}}.
      *
      * @param usual the dialect if none is given
-     * @throws IllegalArgumentException naming every mistake, with the value and what is expected
+     * @throws IllegalArgumentException naming every error, with the value and what is expected
      */
     static NodePeer parse(MemberId id, JsonObject json, Dialect usual) {
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         Set<String> unknown = new TreeSet<>(json.keySet());
         unknown.removeAll(Set.of("id", "urls", "dialect"));
-        unknown.forEach(field -> mistakes.add("\"" + field + "\": expected only urls and dialect"));
+        unknown.forEach(field -> errors.add("\"" + field + "\": expected only urls and dialect"));
         if (json.has("id") && !string(json.get("id")).equals(id.toString())) {
-            mistakes.add("id " + json.get("id") + ": expected \"" + id + "\", as in the path");
+            errors.add("id " + json.get("id") + ": expected \"" + id + "\", as in the path");
         }
-        List<URI> urls = urls(json.get("urls"), mistakes);
+        List<URI> urls = urls(json.get("urls"), errors);
         Dialect dialect = usual;
         if (json.has("dialect")) {
             try {
                 dialect = dialect(string(json.get("dialect")));
             } catch (IllegalArgumentException e) {
-                mistakes.add("dialect " + json.get("dialect") + ": expected " + DIALECTS);
+                errors.add("dialect " + json.get("dialect") + ": expected " + DIALECTS);
             }
         }
-        if (!mistakes.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", mistakes));
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("; ", errors));
         }
         return new NodePeer(id, urls, dialect);
     }
@@ -75,12 +75,12 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
         return element != null && element.isJsonPrimitive() ? element.getAsString() : "";
     }
 
-    private static List<URI> urls(@Nullable JsonElement element, List<String> mistakes) {
+    private static List<URI> urls(@Nullable JsonElement element, List<String> errors) {
         List<URI> urls = new ArrayList<>();
         if (element == null
                 || !element.isJsonArray()
                 || element.getAsJsonArray().isEmpty()) {
-            mistakes.add("urls " + (element == null ? "is missing" : element) + ": expected a list of one or more "
+            errors.add("urls " + (element == null ? "is missing" : element) + ": expected a list of one or more "
                     + HttpUrl.EXPECTED_OF_PEER);
             return urls;
         }
@@ -88,7 +88,7 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
             try {
                 urls.add(HttpUrl.parsePeer(string(each)));
             } catch (IllegalArgumentException e) {
-                mistakes.add("urls " + each + ": expected " + HttpUrl.EXPECTED_OF_PEER + "; " + e.getMessage());
+                errors.add("urls " + each + ": expected " + HttpUrl.EXPECTED_OF_PEER + "; " + e.getMessage());
             }
         }
         return urls;

@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar.peers;
 
 import dev.rafthttp.PeerMembership;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

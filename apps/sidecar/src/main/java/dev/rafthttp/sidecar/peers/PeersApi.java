@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.peers;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
 import dev.rafthttp.admin.http.MemberResource;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
 import java.util.List;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;
@@ -38,10 +38,10 @@ public final class PeersApi extends MemberResource {
         if (HttpMethod.PUT.is(request.getMethod())) {
             JsonBody.read(request, response, callback, "a JSON object with peers, by ID, and removed", body -> {
                 setAll(body);
-                Json.answer(response, callback, HttpStatus.OK_200, all());
+                Json.respond(response, callback, HttpStatus.OK_200, all());
             });
         } else {
-            Json.answer(response, callback, HttpStatus.OK_200, all());
+            Json.respond(response, callback, HttpStatus.OK_200, all());
         }
     }
 

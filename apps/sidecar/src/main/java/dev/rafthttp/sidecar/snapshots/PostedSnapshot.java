@@ -2,6 +2,12 @@ package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.http.BodyType;
+import dev.rafthttp.admin.http.ErrorGuard;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.codec.FrameDecoder;
 import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.error.CorruptFrameException;
@@ -10,15 +16,9 @@ import dev.rafthttp.error.NoRoomException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.LogLimiter;
-import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.admin.http.BodyType;
-import dev.rafthttp.admin.http.ErrorGuard;
-import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusalLog;
-import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.sidecar.messages.FrameBatch;
-import dev.rafthttp.sidecar.messages.FramingMistake;
+import dev.rafthttp.sidecar.messages.FramingError;
+import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.store.ArrivingDatabase;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,7 +61,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
     private final NodeEvents events;
     private final BiConsumer<Message, PostedSnapshot> sender;
     private final MessageDecoder decoder;
-    private final FramingMistake mistake = new FramingMistake();
+    private final FramingError invalid = new FramingError();
     private final ByteBuffer length = ByteBuffer.allocate(Long.BYTES);
     private @Nullable Message message;
 
@@ -167,7 +167,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
     /** Reads what has arrived. Returns false if the message is complete or the request has been refused. */
     private boolean takes(Content.Chunk chunk) {
         ByteBuffer arrived = chunk.getByteBuffer();
-        mistake.look(arrived);
+        invalid.look(arrived);
         try {
             decode(arrived);
         } catch (FrameTooLargeException e) {
@@ -225,7 +225,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
     }
 
     private void refuseFrame(int status, @Nullable String error) {
-        Optional<String> recognized = mistake.recognized();
+        Optional<String> recognized = invalid.recognized();
         if (recognized.isPresent()) {
             refuse(
                     HttpStatus.BAD_REQUEST_400,
@@ -234,7 +234,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
             boolean isLength = status == HttpStatus.PAYLOAD_TOO_LARGE_413;
             refuse(
                     status,
-                    error + (isLength ? mistake.reversed().map("; "::concat).orElse("") : ""));
+                    error + (isLength ? invalid.reversed().map("; "::concat).orElse("") : ""));
         }
     }
 
@@ -277,7 +277,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
     public int read(byte[] buffer, int offset, int length) throws IOException {
         int count = take(buffer, offset, length);
         if (count < 0) {
-            answer(HttpStatus.ACCEPTED_202, SnapshotsApi.id(id));
+            respond(HttpStatus.ACCEPTED_202, SnapshotsApi.id(id));
         } else {
             read += count;
             long now = System.nanoTime();
@@ -377,7 +377,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
                 : failure;
         if (cause == null) {
             events.snapshotEnded(id, progress("finished"));
-            answer(HttpStatus.ACCEPTED_202, SnapshotsApi.id(id));
+            respond(HttpStatus.ACCEPTED_202, SnapshotsApi.id(id));
         } else {
             failed(String.valueOf(cause.getMessage()));
         }
@@ -406,12 +406,12 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         events.snapshotEnded(id, data);
         JsonObject error = SnapshotsApi.id(id);
         error.addProperty("error", "the snapshot was not sent: " + reason);
-        answer(HttpStatus.BAD_GATEWAY_502, error);
+        respond(HttpStatus.BAD_GATEWAY_502, error);
     }
 
     void refuse(int status, String error) {
         RefusalLog.refused(request, status, error);
-        answer(status, Json.errorOf(error));
+        respond(status, Json.errorOf(error));
     }
 
     /** Refuses the request for now. */
@@ -420,7 +420,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         refuse(HttpStatus.SERVICE_UNAVAILABLE_503, error);
     }
 
-    private void answer(int status, JsonObject json) {
+    private void respond(int status, JsonObject json) {
         synchronized (this) {
             if (answered) {
                 return;
@@ -430,10 +430,10 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
             release();
         }
         if (status == HttpStatus.ACCEPTED_202) {
-            Json.answer(response, callback, status, json);
+            Json.respond(response, callback, status, json);
         } else {
             Callback rest = RefusedBody.lingering(request, response, callback);
-            Json.answer(
+            Json.respond(
                     response,
                     Callback.from(
                             () -> afterDemand(rest::succeeded), failure -> afterDemand(() -> rest.failed(failure))),

@@ -3,15 +3,15 @@ package dev.rafthttp.sidecar.snapshots;
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MessageSender;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.JsonErrors;
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.JsonErrors;
-import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -55,13 +55,13 @@ public final class SnapshotsApi extends Handler.Abstract {
     private final MessageSender transport;
     private final Outgoing outgoing;
     private final NodeEvents events;
-    private final ReceivedDatabases databases;
+    private final ReceivedSnapshots databases;
     private final ResourceService files = new ResourceService();
     private final Semaphore sending = new Semaphore(MAX_SENDING);
     private final Set<PostedSnapshot> underWay = ConcurrentHashMap.newKeySet();
 
     /** @param databases the databases that came from peers */
-    public SnapshotsApi(MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedDatabases databases) {
+    public SnapshotsApi(MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots databases) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.events = events;
@@ -133,12 +133,12 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     /** Finds a condition that is not a list of tags. To some of them Jetty would answer 500. */
-    private static Optional<String> mistakeInConditions(Request request) {
+    private static Optional<String> errorInConditions(Request request) {
         for (HttpHeader header : List.of(HttpHeader.IF_MATCH, HttpHeader.IF_NONE_MATCH)) {
             for (String value : request.getHeaders().getValuesList(header)) {
                 if (!isListOfTags(value)) {
                     return Optional.of(header + " " + value
-                            + ": expected * or a list of tags in quotes, such as the ETag of an answer");
+                            + ": expected * or a list of tags in quotes, such as the ETag of a response");
                 }
             }
         }
@@ -156,14 +156,14 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     private void give(Path path, Request request, Response response, Callback callback) throws IOException {
-        Optional<String> mistake = mistakeInConditions(request);
-        if (mistake.isPresent()) {
-            Json.error(response, callback, HttpStatus.BAD_REQUEST_400, mistake.get());
+        Optional<String> invalid = errorInConditions(request);
+        if (invalid.isPresent()) {
+            Json.error(response, callback, HttpStatus.BAD_REQUEST_400, invalid.get());
             return;
         }
-        OpenDatabase database;
+        OpenSnapshotData database;
         try {
-            database = OpenDatabase.open(
+            database = OpenSnapshotData.open(
                     path,
                     ResourceFactory.of(this).newResource(path),
                     request.getComponents().getByteBufferPool());
@@ -180,7 +180,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         }
     }
 
-    private void give(OpenDatabase database, Request request, Response response, Callback closing) {
+    private void give(OpenSnapshotData database, Request request, Response response, Callback closing) {
         if (isKnown(request, database)) {
             response.setStatus(HttpStatus.NOT_MODIFIED_304);
             response.getHeaders().put(database.getETag());
@@ -193,7 +193,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     /** Whether the client already has this database, according to If-None-Match. */
-    private static boolean isKnown(Request request, OpenDatabase database) {
+    private static boolean isKnown(Request request, OpenSnapshotData database) {
         String tag = database.getETag().getValue();
         return request.getHeaders().getCSV(HttpHeader.IF_NONE_MATCH, true).stream()
                 .anyMatch(known -> known.equals("*") || known.equals(tag) || known.equals("W/" + tag));
@@ -216,7 +216,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     private static final class OneRange extends Request.Wrapper {
         private final HttpFields headers;
 
-        OneRange(Request request, OpenDatabase database) {
+        OneRange(Request request, OpenSnapshotData database) {
             super(request);
             String range = request.getHeaders().get(HttpHeader.RANGE);
             String ifRange = request.getHeaders().get(HttpHeader.IF_RANGE);

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.status;
 
+import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
-import dev.rafthttp.admin.metrics.Collectors;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
@@ -42,9 +42,9 @@ public final class NodeMetrics {
                         "The encoded size of these messages",
                         () -> inbox.status().bytes()),
                 Collectors.gauge(
-                        "rafthttp_node_held_back_messages",
+                        "rafthttp_node_backpressured_messages",
                         "Messages that wait for room, and whose streams and posts are not read meanwhile",
-                        () -> inbox.status().heldBack()),
+                        () -> inbox.status().backpressured()),
                 Collectors.counter(
                         "rafthttp_node_taken_messages_total",
                         "Messages that were handed over to the node",

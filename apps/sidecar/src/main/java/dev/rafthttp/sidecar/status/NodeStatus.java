@@ -4,11 +4,11 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportMonitor;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.sidecar.messages.MemberNames;
-import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
@@ -34,9 +34,9 @@ public final class NodeStatus {
      * The document.
      *
      * @param refused how many requests to the API were refused, by HTTP status
-     * @param refusedConnections how many connections of peers and strangers were closed, by reason
+     * @param refusedConnections how many connections of peers and unauthenticated clients were closed, by reason
      * @param refusedPeerRequests how many of their requests were refused, by HTTP status
-     * @param errors how many exchanges with the node, peers and strangers an error of the JVM has ended
+     * @param errors how many exchanges with the node, peers and unauthenticated clients an error of the JVM has ended
      */
     record Document(
             MemberId member,
@@ -56,7 +56,7 @@ public final class NodeStatus {
             boolean attached,
             int waitingMessages,
             long waitingBytes,
-            int heldBack,
+            int backpressured,
             long taken,
             long inDoubt,
             Map<DropReason, Long> dropped) {}
@@ -118,7 +118,7 @@ public final class NodeStatus {
                 link.isAttached(),
                 waiting.messages(),
                 waiting.bytes(),
-                waiting.heldBack(),
+                waiting.backpressured(),
                 waiting.taken(),
                 waiting.inDoubt(),
                 outgoing.unsent().counts());

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.admin.events.EventLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.member.MemberId;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ class NodeEventsTest {
         events.slow(PEER, new LinkStatus(false, 0.02, 3_000_000, 2_000_000, 0));
 
         List<EventLog.Event> told = log.after(EventLog.Position.START).events();
-        assertThat(told).extracting(EventLog.Event::kind).containsExactly("peer-slow", "peer-well");
+        assertThat(told).extracting(EventLog.Event::kind).containsExactly("peer-slow", "peer-recovered");
         assertThat(told.get(0).data())
                 .startsWith("{\"peer\":\"b\",\"score\":1.25,\"delayNanos\":52000000,\"usualNanos\":2000000,"
                         + "\"lostStreams\":1,\"time\":\"");

@@ -39,7 +39,7 @@ class NodeInboxTest {
             this.peer = new MemberId(peer);
         }
 
-        boolean isHeldBack() {
+        boolean isBackpressured() {
             return !last.toCompletableFuture().isDone();
         }
 
@@ -49,7 +49,7 @@ class NodeInboxTest {
 
         /** Sends at most so many messages. */
         void send(int count, int size) {
-            for (int i = 0; i < count && !isHeldBack(); i++) {
+            for (int i = 0; i < count && !isBackpressured(); i++) {
                 send(size);
             }
         }
@@ -97,9 +97,9 @@ class NodeInboxTest {
         flood.fill(10);
 
         assertThat(inbox.size()).isEqualTo(MESSAGES);
-        assertThat(inbox.status().heldBack()).isOne();
+        assertThat(inbox.status().backpressured()).isOne();
         assertThat(take(1)).hasSize(1);
-        assertThat(flood.isHeldBack()).isFalse();
+        assertThat(flood.isBackpressured()).isFalse();
     }
 
     @Test
@@ -108,10 +108,10 @@ class NodeInboxTest {
         take(1);
         flood.fill(1000);
         other.send(10);
-        assertThat(other.isHeldBack()).isTrue();
+        assertThat(other.isBackpressured()).isTrue();
 
         assertThat(other.among(take(1))).hasSize(1);
-        assertThat(other.isHeldBack()).isFalse();
+        assertThat(other.isBackpressured()).isFalse();
     }
 
     @ParameterizedTest
@@ -122,9 +122,9 @@ class NodeInboxTest {
 
         take(5 * size);
 
-        assertThat(flood.isHeldBack()).isTrue();
+        assertThat(flood.isBackpressured()).isTrue();
         other.send(size);
-        assertThat(other.isHeldBack()).isFalse();
+        assertThat(other.isBackpressured()).isFalse();
     }
 
     @Test
@@ -197,14 +197,14 @@ class NodeInboxTest {
 
         assertThat(inbox.status()).isEqualTo(new NodeInbox.Status(0, 0, 0, taken.size(), 0));
         for (Stream stream : streams) {
-            assertThat(stream.isHeldBack()).isFalse();
+            assertThat(stream.isBackpressured()).isFalse();
             assertThat(stream.among(taken).stream().map(Message::getIndex).toList())
                     .isEqualTo(LongStream.range(0, stream.sent).boxed().toList());
         }
     }
 
     @Test
-    void shouldRefuseWhatIsHeldBackAndKeepWhatHasRoomWhenClosed() {
+    void shouldRefuseWhatIsBackpressuredAndKeepWhatHasRoomWhenClosed() {
         flood.fill(10);
         other.send(10);
         inbox.close();

@@ -3,9 +3,9 @@ package dev.rafthttp.sidecar.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.error.NoRoomException;
-import dev.rafthttp.admin.http.RefusedRequestException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

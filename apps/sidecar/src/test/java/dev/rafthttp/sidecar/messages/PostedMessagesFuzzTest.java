@@ -5,22 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.PeerMembership;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.fixture.NoConnection;
+import dev.rafthttp.admin.http.RequestBody;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.coupling.StreamControl;
-import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.Doing;
-import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.admin.fixture.NoConnection;
-import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
-import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -47,13 +47,13 @@ public class PostedMessagesFuzzTest {
     private static final Outgoing OUTGOING = outgoing();
 
     /** How a body was answered, and what was sent until then. */
-    private record Outcome(int status, JsonObject answer, List<Message> sent) {
+    private record Outcome(int status, JsonObject reply, List<Message> sent) {
         /** Whether both say the same. An error may say more, the more of the body has arrived. */
         boolean isLike(Outcome other) {
             return sent.equals(other.sent)
-                    && answer.get("accepted").equals(other.answer.get("accepted"))
-                    && answer.get("dropped").equals(other.answer.get("dropped"))
-                    && answer.has("error") == other.answer.has("error");
+                    && reply.get("accepted").equals(other.reply.get("accepted"))
+                    && reply.get("dropped").equals(other.reply.get("dropped"))
+                    && reply.has("error") == other.reply.has("error");
         }
     }
 
@@ -77,15 +77,15 @@ public class PostedMessagesFuzzTest {
         if (!whole.isLike(cut)) {
             throw new AssertionError("whole: " + whole + "\ncut: " + cut);
         }
-        assertThat(whole.answer.get("accepted").getAsLong()).isEqualTo(whole.sent.size());
+        assertThat(whole.reply.get("accepted").getAsLong()).isEqualTo(whole.sent.size());
         assertThat(whole.status).isIn(200, 400, 413);
-        assertThat(whole.answer.has("error")).isEqualTo(whole.status != 200);
+        assertThat(whole.reply.has("error")).isEqualTo(whole.status != 200);
     }
 
     private static Outcome post(List<byte[]> pieces, Function<PostedMessages, RequestBody.Sink> format) {
         OFFERED.clear();
         List<Integer> statuses = new ArrayList<>();
-        List<String> answers = new ArrayList<>();
+        List<String> responses = new ArrayList<>();
         HttpFields.Mutable headers = HttpFields.build();
         Response response = Doing.as(Response.class, (method, given) -> {
             switch (method) {
@@ -94,7 +94,7 @@ public class PostedMessagesFuzzTest {
                     return headers;
                 }
                 case "write" -> {
-                    answers.add(
+                    responses.add(
                             StandardCharsets.UTF_8.decode((ByteBuffer) given[1]).toString());
                     ((Callback) given[2]).succeeded();
                 }
@@ -116,7 +116,7 @@ public class PostedMessagesFuzzTest {
         assertThat(statuses).hasSize(1);
         return new Outcome(
                 statuses.get(0),
-                JsonParser.parseString(String.join("", answers)).getAsJsonObject(),
+                JsonParser.parseString(String.join("", responses)).getAsJsonObject(),
                 List.copyOf(OFFERED));
     }
 

@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.coupling.StreamControl;
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
@@ -15,16 +17,14 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.store.FileSnapshotStore;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.URI;
@@ -84,8 +84,8 @@ class SnapshotsApiTest {
                 folder,
                 2);
         Outgoing outgoing = new Outgoing(A, peers, doing(StreamControl.class), events, new Tap(), 64 << 20);
-        ReceivedDatabases databases =
-                new ReceivedDatabases(new FileSnapshotStore(folder.resolve("databases")), doing(RaftCallback.class));
+        ReceivedSnapshots databases =
+                new ReceivedSnapshots(new FileSnapshotStore(folder.resolve("databases")), doing(RaftCallback.class));
         api = new SnapshotsApi(transport, outgoing, events, databases);
         server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
         server.start();
@@ -130,7 +130,7 @@ class SnapshotsApiTest {
         for (int i = 0; i <= SnapshotsApi.MAX_SENDING; i++) {
             assertThat(post()).as("of post %d", i).isNotEqualTo(503);
         }
-        // The answer may come first.
+        // The response may come first.
         await().untilAsserted(() -> assertThat(api.underWay()).isZero());
     }
 
@@ -172,15 +172,15 @@ class SnapshotsApiTest {
     void shouldNameAConditionThatCannotBeRead(String header, String value, int status) throws Exception {
         Files.write(folder.resolve("databases").resolve("%016x-%016x.snap.db".formatted(7, 9)), new byte[10]);
 
-        HttpResponse<String> answer = http.send(
+        HttpResponse<String> response = http.send(
                 HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
                         .header(header, value)
                         .build(),
                 BodyHandlers.ofString());
 
-        assertThat(answer.statusCode()).isEqualTo(status);
+        assertThat(response.statusCode()).isEqualTo(status);
         if (status == 400) {
-            assertThat(JsonParser.parseString(answer.body())
+            assertThat(JsonParser.parseString(response.body())
                             .getAsJsonObject()
                             .get("error")
                             .getAsString())
@@ -193,13 +193,13 @@ class SnapshotsApiTest {
         Path file = folder.resolve("databases").resolve("%016x-%016x.snap.db".formatted(7, 9));
         Files.write(file, new byte[10]);
 
-        HttpResponse<String> answer = http.send(
+        HttpResponse<String> response = http.send(
                 HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
                         .header("If-None-Match", "a;b= c")
                         .build(),
                 BodyHandlers.ofString());
 
-        assertThat(answer.statusCode()).isEqualTo(400);
+        assertThat(response.statusCode()).isEqualTo(400);
         await().untilAsserted(() -> assertThat(openFiles()).doesNotContain(file));
     }
 

@@ -1,12 +1,12 @@
 package dev.rafthttp.kvstore.demo;
 
-import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.kvstore.kv.TransportFactory;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.kv.TransportFactory;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ public final class DemoCommand implements Callable<Integer> {
     private static final List<String> OTHERS = List.of("dev.rafthttp.kvstore", "dev.rafthttp.microraft");
 
     private final TransportFactory transports;
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final PrintStream out;
     private final StopSignal stop;
 
@@ -81,18 +81,18 @@ public final class DemoCommand implements Callable<Integer> {
             description = "repeat the random choices of the run that printed this seed (default: a new seed each time)")
     private Long seed;
 
-    /** @param mistakes the mistakes in the options that were found so far */
-    public DemoCommand(TransportFactory transports, Mistakes mistakes, PrintStream out, StopSignal stop) {
+    /** @param errors the errors in the options that were found so far */
+    public DemoCommand(TransportFactory transports, ValidationErrors errors, PrintStream out, StopSignal stop) {
         this.transports = transports;
-        this.mistakes = mistakes;
+        this.errors = errors;
         this.out = out;
         this.stop = stop;
     }
 
     @Override
     public Integer call() {
-        Logs logs = log.check(mistakes);
-        mistakes.throwIfAny();
+        Logs logs = log.check(errors);
+        errors.throwIfAny();
         logs.apply(new LogNames(), SILENT, OTHERS);
         return new Demo(options(), transports, out, stop, PATIENCE).run();
     }

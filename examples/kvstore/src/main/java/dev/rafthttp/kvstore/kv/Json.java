@@ -15,7 +15,7 @@ final class Json {
 
     private Json() {}
 
-    static void answer(Response response, Callback callback, int status, JsonObject json) {
+    static void respond(Response response, Callback callback, int status, JsonObject json) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
         Content.Sink.write(response, true, GSON.toJson(json) + "\n", callback);

@@ -3,13 +3,13 @@ package dev.rafthttp.kvstore.kv;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.admin.config.LoopbackUrls;
+import dev.rafthttp.admin.dashboard.ClusterDashboard;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.TransportMetrics;
-import dev.rafthttp.admin.config.LoopbackUrls;
-import dev.rafthttp.admin.dashboard.ClusterPage;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.net.URI;
 import java.util.Collection;
@@ -44,7 +44,7 @@ public final class KvCluster implements AutoCloseable {
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
-    private final Optional<ClusterPage> page;
+    private final Optional<ClusterDashboard> page;
     private int installsOfTheKilled;
 
     /**
@@ -59,7 +59,7 @@ public final class KvCluster implements AutoCloseable {
         this.group = RaftGroup.of(CLUSTER, members);
         this.peerUrls = urls(members, free.subList(0, size));
         this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
-        this.page = serving ? Optional.of(new ClusterPage(free.get(2 * size), CLUSTER)) : Optional.empty();
+        this.page = serving ? Optional.of(new ClusterDashboard(free.get(2 * size), CLUSTER)) : Optional.empty();
         this.transports = transports;
         this.random = new Random(seed);
         members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
@@ -85,12 +85,12 @@ public final class KvCluster implements AutoCloseable {
 
     /** The URL of the page that shows the members, if there is one. */
     public Optional<URI> pageUrl() {
-        return page.map(ClusterPage::url);
+        return page.map(ClusterDashboard::url);
     }
 
     /** Starts every member. */
     public void start() {
-        page.ifPresent(ClusterPage::start);
+        page.ifPresent(ClusterDashboard::start);
         group.members().forEach(this::startMember);
     }
 
@@ -135,7 +135,7 @@ public final class KvCluster implements AutoCloseable {
         running.values().forEach(KvNode::close);
         running.keySet().forEach(this::stopServing);
         running.clear();
-        page.ifPresent(ClusterPage::close);
+        page.ifPresent(ClusterDashboard::close);
     }
 
     private KvNode startMember(MemberId id) {

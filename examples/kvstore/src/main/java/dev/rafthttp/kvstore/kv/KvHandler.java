@@ -55,10 +55,10 @@ final class KvHandler extends Handler.Abstract {
         String key = path.substring(KvServer.KEYS_PATH.length());
         if (key.isEmpty()) {
             if (HttpMethod.GET.is(request.getMethod())) {
-                Json.answer(response, callback, HttpStatus.OK_200, json(node.replica()));
+                Json.respond(response, callback, HttpStatus.OK_200, json(node.replica()));
             } else {
                 response.getHeaders().put(HttpHeader.ALLOW, "GET");
-                answer(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is answered without a key");
+                respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is answered without a key");
             }
         } else if (HttpMethod.PUT.is(request.getMethod())) {
             ValueBody.read(request, response, callback, value -> put(key, value, request, response, callback));
@@ -66,7 +66,7 @@ final class KvHandler extends Handler.Abstract {
             get(key, response, callback);
         } else {
             response.getHeaders().put(HttpHeader.ALLOW, "GET, PUT");
-            answer(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and PUT are answered here");
+            respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and PUT are answered here");
         }
         return true;
     }
@@ -85,7 +85,7 @@ final class KvHandler extends Handler.Abstract {
     private void get(String key, Response response, Callback callback) {
         Optional<ByteString> value = node.get(key);
         if (value.isEmpty()) {
-            answer(response, callback, HttpStatus.NOT_FOUND_404, "no such key: " + key);
+            respond(response, callback, HttpStatus.NOT_FOUND_404, "no such key: " + key);
         } else {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/octet-stream");
             response.write(true, value.get().asReadOnlyByteBuffer(), callback);
@@ -108,7 +108,7 @@ final class KvHandler extends Handler.Abstract {
         if (cause instanceof NotLeaderException notLeader) {
             redirect(request, response, callback, notLeader.getLeader());
         } else if (cause instanceof IndeterminateStateException || cause instanceof TimeoutException) {
-            answer(
+            respond(
                     response,
                     callback,
                     HttpStatus.SERVICE_UNAVAILABLE_503,
@@ -116,7 +116,7 @@ final class KvHandler extends Handler.Abstract {
         } else if (cause instanceof RaftException
                 || cause instanceof RejectedExecutionException
                 || cause instanceof IllegalStateException) {
-            answer(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, cause.toString());
+            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, cause.toString());
         } else {
             Response.writeError(request, response, callback, cause);
         }
@@ -127,19 +127,19 @@ final class KvHandler extends Handler.Abstract {
                 ? Optional.ofNullable(kvUrls.get(member.id()))
                 : Optional.empty();
         if (url.isEmpty()) {
-            answer(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "no member leads now");
+            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "no member leads now");
             return;
         }
         response.getHeaders()
                 .put(HttpHeader.LOCATION, url.get() + request.getHttpURI().getPath());
-        answer(
+        respond(
                 response,
                 callback,
                 HttpStatus.TEMPORARY_REDIRECT_307,
                 "member " + node.id() + " does not lead, member " + leader + " does");
     }
 
-    private static void answer(Response response, Callback callback, int status, String text) {
+    private static void respond(Response response, Callback callback, int status, String text) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain; charset=utf-8");
         Content.Sink.write(response, true, text + "\n", callback);

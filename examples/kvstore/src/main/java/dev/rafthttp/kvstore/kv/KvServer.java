@@ -1,8 +1,8 @@
 package dev.rafthttp.kvstore.kv;
 
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.UrlHost;
-import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.server.connector.ReadyConnector;
 import java.io.IOException;
 import java.net.URI;

@@ -43,7 +43,7 @@ final class StateHandler extends Handler.Abstract {
             return true;
         }
         switch (path) {
-            case STATUS -> Json.answer(response, callback, HttpStatus.OK_200, json(node.replica()));
+            case STATUS -> Json.respond(response, callback, HttpStatus.OK_200, json(node.replica()));
             case READY -> ready(response, callback);
             default -> ok(response, callback);
         }
@@ -81,12 +81,12 @@ final class StateHandler extends Handler.Abstract {
     private static void ok(Response response, Callback callback) {
         JsonObject json = new JsonObject();
         json.addProperty("ok", true);
-        Json.answer(response, callback, HttpStatus.OK_200, json);
+        Json.respond(response, callback, HttpStatus.OK_200, json);
     }
 
     private static void error(Response response, Callback callback, int status, String what) {
         JsonObject json = new JsonObject();
         json.addProperty("error", what);
-        Json.answer(response, callback, status, json);
+        Json.respond(response, callback, status, json);
     }
 }

@@ -1,14 +1,14 @@
 package dev.rafthttp.kvstore.node;
 
-import dev.rafthttp.kvstore.kv.RaftGroup;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.cli.options.MemberOptions;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.TrustedCa;
@@ -20,34 +20,34 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks all options of {@code rafthttp node}, and reports all mistakes together. Used once. */
+/** Checks all options of {@code rafthttp node}, and reports all errors together. Used once. */
 final class NodeChecks {
     private final NodeFlags flags;
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final LogNames names;
 
     /** @param names receives the names that the options give to members */
-    NodeChecks(NodeFlags flags, Mistakes mistakes, LogNames names) {
+    NodeChecks(NodeFlags flags, ValidationErrors errors, LogNames names) {
         this.flags = flags;
-        this.mistakes = mistakes;
+        this.errors = errors;
         this.names = names;
     }
 
-    /** @throws dev.rafthttp.admin.config.WrongOptionsException if there is any mistake */
+    /** @throws dev.rafthttp.admin.config.ValidationException if there is any error */
     NodeOptions conclude() {
-        MemberOptions.Cluster cluster = flags.member.check("", mistakes);
+        MemberOptions.Cluster cluster = flags.member.check("", errors);
         Map<MemberId, URI> kvUrls = kvUrls(cluster);
         Optional<URI> sidecar = Values.parse(
                 NodeFlags.NODE,
                 flags.sidecar,
                 NodeChecks::sidecar,
                 HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX,
-                mistakes);
-        Optional<TokenFile> token = Values.token(NodeFlags.TOKEN_FILE, flags.tokenFile, mistakes);
-        Optional<TrustedCa> trusted = Values.trustedCa(NodeFlags.TRUSTED_CA_FILE, flags.trustedCaFile, mistakes);
-        Optional<URI> listenKv = Values.url(NodeFlags.LISTEN_KV, flags.listenKv, mistakes);
-        Optional<Path> dataDir = Values.path(NodeFlags.DATA_DIR, flags.dataDir, "a folder", mistakes);
-        mistakes.throwIfAny();
+                errors);
+        Optional<TokenFile> token = Values.token(NodeFlags.TOKEN_FILE, flags.tokenFile, errors);
+        Optional<TrustedCa> trusted = Values.trustedCa(NodeFlags.TRUSTED_CA_FILE, flags.trustedCaFile, errors);
+        Optional<URI> listenKv = Values.url(NodeFlags.LISTEN_KV, flags.listenKv, errors);
+        Optional<Path> dataDir = Values.path(NodeFlags.DATA_DIR, flags.dataDir, "a folder", errors);
+        errors.throwIfAny();
         cluster.ids().forEach((name, id) -> names.put(id, name));
         MemberId self = Objects.requireNonNull(cluster.self());
         return new NodeOptions(
@@ -67,7 +67,7 @@ final class NodeChecks {
         Set<String> names = flags.member.names();
         Set<String> given = NamedValues.names(flags.kvUrls);
         Map<MemberId, URI> kvUrls = new LinkedHashMap<>();
-        NamedValues.singlePeerUrls(NodeFlags.KV_URLS, flags.kvUrls, mistakes).forEach((name, url) -> {
+        NamedValues.singlePeerUrls(NodeFlags.KV_URLS, flags.kvUrls, errors).forEach((name, url) -> {
             MemberId member = cluster.ids().get(name);
             if (member != null) {
                 kvUrls.put(member, url);
@@ -75,12 +75,12 @@ final class NodeChecks {
         });
         for (String name : names) {
             if (!given.contains(name)) {
-                mistakes.missing(NodeFlags.KV_URLS + " of " + name, name + "=" + HttpUrl.EXPECTED_OF_PEER);
+                errors.missing(NodeFlags.KV_URLS + " of " + name, name + "=" + HttpUrl.EXPECTED_OF_PEER);
             }
         }
         for (String name : given) {
             if (!names.isEmpty() && !names.contains(name)) {
-                mistakes.add(NodeFlags.KV_URLS, name, "names in " + MemberOptions.INITIAL_CLUSTER);
+                errors.add(NodeFlags.KV_URLS, name, "names in " + MemberOptions.INITIAL_CLUSTER);
             }
         }
         return kvUrls;

@@ -1,10 +1,10 @@
 package dev.rafthttp.kvstore.node;
 
-import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Logs;
-import dev.rafthttp.admin.config.Mistakes;
+import dev.rafthttp.kvstore.command.StopSignal;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,23 +20,23 @@ import picocli.CommandLine.Mixin;
             "3:the member was removed from the cluster: do not start it again"
         })
 public final class NodeCommand implements Callable<Integer> {
-    private final Mistakes mistakes;
+    private final ValidationErrors errors;
     private final StopSignal stop;
 
     @Mixin
     private NodeFlags flags;
 
-    /** @param mistakes the mistakes in the options that were found so far */
-    public NodeCommand(Mistakes mistakes, StopSignal stop) {
-        this.mistakes = mistakes;
+    /** @param errors the errors in the options that were found so far */
+    public NodeCommand(ValidationErrors errors, StopSignal stop) {
+        this.errors = errors;
         this.stop = stop;
     }
 
     @Override
     public Integer call() {
-        Logs logs = flags.log.check(mistakes);
+        Logs logs = flags.log.check(errors);
         LogNames names = new LogNames();
-        NodeOptions options = new NodeChecks(flags, mistakes, names).conclude();
+        NodeOptions options = new NodeChecks(flags, errors, names).conclude();
         logs.apply(names);
         try (NodeProcess process = new NodeProcess(options, stop)) {
             process.start();

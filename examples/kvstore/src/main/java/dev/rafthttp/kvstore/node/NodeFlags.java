@@ -7,7 +7,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options of {@code rafthttp node} as text. {@link NodeChecks} then checks them all, and reports all mistakes
+ * The options of {@code rafthttp node} as text. {@link NodeChecks} then checks them all, and reports all errors
  * together.
  */
 final class NodeFlags {

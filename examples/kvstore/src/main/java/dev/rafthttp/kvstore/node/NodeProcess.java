@@ -1,16 +1,16 @@
 package dev.rafthttp.kvstore.node;
 
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvOperations;
 import dev.rafthttp.kvstore.kv.KvServer;
 import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.store.SqliteDisk;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Folders;
-import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.WrongSidecarException;
 import io.microraft.model.RaftModelFactory;

@@ -1,9 +1,9 @@
 package dev.rafthttp.kvstore.store;
 
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.microraft.OperationCodec;
-import dev.rafthttp.admin.config.CannotRunException;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;

@@ -57,9 +57,9 @@ class KvServerTest {
 
         for (URI member : cluster.kvUrls().values()) {
             await().untilAsserted(() -> {
-                HttpResponse<String> answer = get(member, "a/b c");
-                assertThat(answer.statusCode()).isEqualTo(200);
-                assertThat(answer.body()).isEqualTo("value");
+                HttpResponse<String> response = get(member, "a/b c");
+                assertThat(response.statusCode()).isEqualTo(200);
+                assertThat(response.body()).isEqualTo("value");
             });
         }
     }
@@ -67,18 +67,18 @@ class KvServerTest {
     @Test
     void shouldRedirectToTheLeaderWhenAFollowerIsWrittenTo() throws Exception {
         await().untilAsserted(() -> {
-            HttpResponse<String> answer = put(follower(), "key", "value");
-            assertThat(answer.statusCode()).isEqualTo(307);
-            assertThat(answer.headers().firstValue("Location")).contains(leader() + "/kv/key");
+            HttpResponse<String> response = put(follower(), "key", "value");
+            assertThat(response.statusCode()).isEqualTo(307);
+            assertThat(response.headers().firstValue("Location")).contains(leader() + "/kv/key");
         });
     }
 
     @Test
     void shouldAnswerNotFoundWhenThereIsNoSuchKey() throws Exception {
-        HttpResponse<String> answer = get(leader(), "nothing");
+        HttpResponse<String> response = get(leader(), "nothing");
 
-        assertThat(answer.statusCode()).isEqualTo(404);
-        assertThat(answer.body()).isEqualTo("no such key: nothing\n");
+        assertThat(response.statusCode()).isEqualTo(404);
+        assertThat(response.body()).isEqualTo("no such key: nothing\n");
     }
 
     @Test
@@ -122,10 +122,10 @@ class KvServerTest {
         others.forEach(cluster::kill);
 
         await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
-            HttpResponse<String> answer =
+            HttpResponse<String> response =
                     send(HttpRequest.newBuilder(follower.resolve("/readyz")).build());
-            assertThat(answer.statusCode()).isEqualTo(503);
-            assertThat(answer.body()).contains("no leader is known");
+            assertThat(response.statusCode()).isEqualTo(503);
+            assertThat(response.body()).contains("no leader is known");
         });
         assertThat(json(follower, "/healthz").get("ok").getAsBoolean()).isTrue();
         assertThat(json(follower, "/status").has("leader")).isFalse();
@@ -213,11 +213,11 @@ class KvServerTest {
 
     @Test
     void shouldNameTheMethodsWhenAnotherIsUsed() throws Exception {
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
                 send(HttpRequest.newBuilder(uri(leader(), "key")).DELETE().build());
 
-        assertThat(answer.statusCode()).isEqualTo(405);
-        assertThat(answer.headers().firstValue("Allow")).contains("GET, PUT");
+        assertThat(response.statusCode()).isEqualTo(405);
+        assertThat(response.headers().firstValue("Allow")).contains("GET, PUT");
     }
 
     @Test

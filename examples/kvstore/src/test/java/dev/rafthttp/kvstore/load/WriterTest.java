@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.kvstore.kv.KvStore;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.testkit.LogLines;
 import io.microraft.exception.CannotReplicateException;
 import io.microraft.exception.IndeterminateStateException;
 import io.microraft.exception.NotLeaderException;

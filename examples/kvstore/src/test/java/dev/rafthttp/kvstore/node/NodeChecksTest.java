@@ -3,11 +3,11 @@ package dev.rafthttp.kvstore.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.WrongOptionsException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,11 +29,11 @@ class NodeChecksTest {
     }
 
     private NodeOptions conclude() {
-        return new NodeChecks(flags, new Mistakes(), new LogNames()).conclude();
+        return new NodeChecks(flags, new ValidationErrors(), new LogNames()).conclude();
     }
 
-    private List<String> mistakes() {
-        return catchThrowableOfType(WrongOptionsException.class, this::conclude).mistakes();
+    private List<String> errors() {
+        return catchThrowableOfType(ValidationException.class, this::conclude).errors();
     }
 
     @Test
@@ -72,20 +72,20 @@ class NodeChecksTest {
 
         flags.sidecar += "x";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly("--node \"" + flags.sidecar
                         + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 106 bytes");
     }
 
     @Test
-    void shouldTellEveryMistakeAtOnceWhenThereAreSeveral() {
+    void shouldTellEveryErrorAtOnceWhenThereAreSeveral() {
         flags.member.name = null;
         flags.sidecar = "unix:relative";
         flags.listenKv = "https://h:1";
         flags.kvUrls = "a=http://h:1,b=nowhere,d=http://h:4";
         flags.dataDir = "\0";
 
-        assertThat(String.join("\n", mistakes()))
+        assertThat(String.join("\n", errors()))
                 .contains("--name is missing: expected a name in --initial-cluster")
                 .contains("--node \"unix:relative\": expected http(s)://HOST:PORT or unix:/PATH")
                 .contains("--listen-kv \"https://h:1\": expected http://HOST:PORT")
@@ -100,7 +100,7 @@ class NodeChecksTest {
         flags.member.initialCluster = "a=http://h:1,b=h:2,c=http://h:3";
         flags.kvUrls = "a=http://h:1,b=http://h:2,c=h:3";
 
-        assertThat(mistakes())
+        assertThat(errors())
                 .containsExactly(
                         "--initial-cluster \"b=h:2\": expected b=http(s)://HOST:PORT; its scheme is neither http nor"
                                 + " https",
@@ -117,7 +117,7 @@ class NodeChecksTest {
     void shouldSayWhatIsExpectedWhenTheClusterIsWrong(String cluster, String expected) {
         flags.member.initialCluster = cluster;
 
-        assertThat(String.join("\n", mistakes())).contains(expected);
+        assertThat(String.join("\n", errors())).contains(expected);
     }
 
     @Test
@@ -126,9 +126,7 @@ class NodeChecksTest {
         flags.member.initialCluster = null;
         flags.kvUrls = null;
 
-        assertThat(mistakes())
-                .hasSize(2)
-                .allSatisfy(mistake -> assertThat(mistake).contains(" is missing: expected "));
-        assertThat(String.join("\n", mistakes())).contains("--name is", "--initial-cluster is");
+        assertThat(errors()).hasSize(2).allSatisfy(error -> assertThat(error).contains(" is missing: expected "));
+        assertThat(String.join("\n", errors())).contains("--name is", "--initial-cluster is");
     }
 }

@@ -3,10 +3,10 @@ package dev.rafthttp.kvstore.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.microraft.fixture.TextOperations;
-import dev.rafthttp.admin.config.CannotRunException;
 import io.microraft.model.log.LogEntry;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;

@@ -127,7 +127,7 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                                         MetricType.HISTOGRAM,
                                         "etcd_network_peer_round_trip_time_seconds",
                                         TO,
-                                        "How long the answers to probes took",
+                                        "How long the responses to probes took",
                                         (transport, peer, samples) -> samples.add(
                                                 peer.counts().lane(Lane.PIPELINE).roundTrips,
                                                 peer.counts().id()))),
@@ -305,7 +305,7 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                         MetricType.HISTOGRAM,
                         "rafthttp_round_trip_seconds",
                         LANE,
-                        "How long the answers to link heartbeats took, on the streams that carry the messages",
+                        "How long the responses to link heartbeats took, on the streams that carry the messages",
                         (transport, peer, samples) -> STREAMS.forEach(lane -> samples.add(
                                 peer.counts().lane(lane).roundTrips,
                                 transport.local(),

@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.net.URI;
 
-/** Sends a request again and again, from some threads. Each waits for its answer, or for the end of its connection. */
+/** Sends a request again and again, from some threads. Each waits for its response, or for the end of its connection. */
 final class Flood implements Attacker {
     private final URI url;
     private final int threads;

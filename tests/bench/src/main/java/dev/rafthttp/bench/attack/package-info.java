@@ -1,4 +1,4 @@
-/** What a stranger may do to a sidecar, each in a process of its own. */
+/** What an unauthenticated client may do to a sidecar, each in a process of its own. */
 @NullMarked
 package dev.rafthttp.bench.attack;
 

@@ -51,7 +51,7 @@ final class GrpcPeers implements PeerLink {
         server = NettyServerBuilder.forAddress(address(port))
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder(SERVICE)
-                        .addMethod(METHOD, ServerCalls.asyncBidiStreamingCall(answers -> new Received(callback)))
+                        .addMethod(METHOD, ServerCalls.asyncBidiStreamingCall(responses -> new Received(callback)))
                         .build())
                 .build();
         peers.forEach((peer, at) -> {
@@ -64,7 +64,7 @@ final class GrpcPeers implements PeerLink {
                     peer.value(),
                     ClientCalls.asyncBidiStreamingCall(
                             // Members do not start at the same time.
-                            channel.newCall(METHOD, CallOptions.DEFAULT.withWaitForReady()), new Answers()));
+                            channel.newCall(METHOD, CallOptions.DEFAULT.withWaitForReady()), new Responses()));
         });
     }
 
@@ -126,7 +126,7 @@ final class GrpcPeers implements PeerLink {
     }
 
     /** The direction back, which is not used. */
-    private static final class Answers implements StreamObserver<Message> {
+    private static final class Responses implements StreamObserver<Message> {
         @Override
         public void onError(Throwable cause) {
             if (Status.fromThrowable(cause).getCode() != Status.Code.UNAVAILABLE) {
@@ -139,7 +139,7 @@ final class GrpcPeers implements PeerLink {
 
         @Override
         public void onNext(Message message) {
-            throw new IllegalStateException("an answer where none is sent: " + message.getType());
+            throw new IllegalStateException("a response where none is sent: " + message.getType());
         }
     }
 }

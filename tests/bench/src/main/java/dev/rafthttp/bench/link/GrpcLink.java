@@ -52,7 +52,8 @@ final class GrpcLink implements Link {
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .addService(ServerServiceDefinition.builder(SERVICE)
                         .addMethod(
-                                METHOD, ServerCalls.asyncBidiStreamingCall(answers -> new Receiver(received, answers)))
+                                METHOD,
+                                ServerCalls.asyncBidiStreamingCall(responses -> new Receiver(received, responses)))
                         .build())
                 .build();
         try {
@@ -72,7 +73,7 @@ final class GrpcLink implements Link {
     }
 
     private StreamObserver<Message> stream() {
-        return ClientCalls.asyncBidiStreamingCall(channel.newCall(METHOD, CallOptions.DEFAULT), new Answers());
+        return ClientCalls.asyncBidiStreamingCall(channel.newCall(METHOD, CallOptions.DEFAULT), new Responses());
     }
 
     @Override
@@ -99,7 +100,7 @@ final class GrpcLink implements Link {
         }
     }
 
-    private record Receiver(Consumer<Message> received, StreamObserver<Message> answers)
+    private record Receiver(Consumer<Message> received, StreamObserver<Message> responses)
             implements StreamObserver<Message> {
         @Override
         public void onNext(Message message) {
@@ -113,15 +114,15 @@ final class GrpcLink implements Link {
 
         @Override
         public void onCompleted() {
-            answers.onCompleted();
+            responses.onCompleted();
         }
     }
 
     /** The direction back, which is not used. */
-    private static final class Answers implements StreamObserver<Message> {
+    private static final class Responses implements StreamObserver<Message> {
         @Override
         public void onNext(Message message) {
-            throw new IllegalStateException("an answer where none is sent: " + message.getType());
+            throw new IllegalStateException("a response where none is sent: " + message.getType());
         }
 
         @Override

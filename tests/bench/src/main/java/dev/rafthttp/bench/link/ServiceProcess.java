@@ -43,8 +43,8 @@ public final class ServiceProcess implements AutoCloseable {
         node = freeUrl();
         try {
             folder = Files.createTempDirectory("rafthttp-bench-" + service);
-            List<String> command = new ArrayList<>(
-                    List.of(Checkout.resolve("bin/rafthttp").toString(), service));
+            List<String> command =
+                    new ArrayList<>(List.of(Checkout.resolve("bin/rafthttp").toString(), service));
             command.addAll(options);
             command.addAll(List.of("--listen-node=" + node, "--log-level=warn"));
             ProcessBuilder builder = new ProcessBuilder(command)

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Two nodes, both in this process, each with a sidecar that is a process of its own: what the one posts, as the frames of one
- * long chunked body, the other reads as one long answer. The CPU time of a run is that of the nodes, without the sidecars,
+ * long chunked body, the other reads as one long response. The CPU time of a run is that of the nodes, without the sidecars,
  * which {@link #processes} names.
  */
 public final class SidecarLink implements Link {
@@ -52,7 +52,7 @@ public final class SidecarLink implements Link {
     private final URI peerUrl;
 
     private final SocketChannel post;
-    private final SocketChannel answer;
+    private final SocketChannel response;
     private final MessageEncoder encoder = new MessageEncoder();
     private final FrameBuffer batch = new FrameBuffer();
 
@@ -67,8 +67,8 @@ public final class SidecarLink implements Link {
         try {
             sender.awaitAttached();
             receiver.awaitAttached();
-            // HTTP/1.0, so that the answer is the bytes until its end, without chunks.
-            answer = request(receiver.node(), "GET /v1/messages HTTP/1.0\r\n\r\n");
+            // HTTP/1.0, so that the response is the bytes until its end, without chunks.
+            response = request(receiver.node(), "GET /v1/messages HTTP/1.0\r\n\r\n");
             post = request(
                     sender.node(),
                     String.join(
@@ -119,13 +119,13 @@ public final class SidecarLink implements Link {
     }
 
     private static ServiceProcess relay(
-            List<MemberId> members, List<URI> fronts, List<URI> targets, String javaOptions) {
+            List<MemberId> members, List<URI> frontends, List<URI> targets, String javaOptions) {
         return new ServiceProcess(
                 "relay",
                 List.of(
                         "--cluster-id=1",
                         "--member-ids=" + named(members),
-                        "--initial-cluster=" + named(fronts),
+                        "--initial-cluster=" + named(frontends),
                         "--targets=" + named(targets)),
                 javaOptions);
     }
@@ -137,12 +137,12 @@ public final class SidecarLink implements Link {
                 .collect(Collectors.joining(","));
     }
 
-    /** The process between the sender and its receiver's node to which strangers have access: the relay or the sidecar. */
+    /** The process between the sender and its receiver's node to which unauthenticated clients have access: the relay or the sidecar. */
     private ServiceProcess gate() {
         return relay.orElse(receiver);
     }
 
-    /** Where peers and strangers reach {@link #gate}. */
+    /** Where peers and unauthenticated clients reach {@link #gate}. */
     public URI peerUrl() {
         return peerUrl;
     }
@@ -202,20 +202,20 @@ public final class SidecarLink implements Link {
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         try {
             skipHead();
-            while (answer.read(buffer.clear()) >= 0) {
+            while (response.read(buffer.clear()) >= 0) {
                 decoder.decode(buffer.flip(), sink);
             }
         } catch (ClosedChannelException e) {
             // The link was closed; a run that loses messages says so itself.
         } catch (IOException e) {
-            throw new UncheckedIOException("the sidecar has ended the answer", e);
+            throw new UncheckedIOException("the sidecar has ended the response", e);
         }
     }
 
     private void skipHead() throws IOException {
         ByteBuffer one = ByteBuffer.allocate(1);
         int lastFour = 0;
-        while (lastFour != END_OF_HEAD && answer.read(one.clear()) >= 0) {
+        while (lastFour != END_OF_HEAD && response.read(one.clear()) >= 0) {
             lastFour = lastFour << Byte.SIZE | one.get(0);
         }
     }
@@ -231,7 +231,7 @@ public final class SidecarLink implements Link {
     public void close() {
         try {
             post.close();
-            answer.close();
+            response.close();
         } catch (IOException e) {
             throw new UncheckedIOException("a socket does not close", e);
         } finally {

@@ -19,7 +19,7 @@ final class HttpWriter implements Writer, AutoCloseable {
 
     private final SocketChannel socket;
     private final ByteBuffer request;
-    private final ByteBuffer answer;
+    private final ByteBuffer response;
     private final int size;
 
     /** @param size of the value, in bytes */
@@ -27,7 +27,7 @@ final class HttpWriter implements Writer, AutoCloseable {
         this.size = size;
         String head = "PUT /kv/" + key + " HTTP/1.1\r\nHost: " + store.getAuthority() + "\r\nContent-Length: " + size;
         request = ByteBuffer.wrap((head + END_OF_HEAD + "x".repeat(size)).getBytes(StandardCharsets.US_ASCII));
-        answer = ByteBuffer.allocate(HEAD_BYTES + size);
+        response = ByteBuffer.allocate(HEAD_BYTES + size);
         socket = SocketChannel.open(new InetSocketAddress(store.getHost(), store.getPort()));
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
@@ -38,9 +38,9 @@ final class HttpWriter implements Writer, AutoCloseable {
         while (request.hasRemaining()) {
             socket.write(request);
         }
-        answer.clear();
+        response.clear();
         while (!isWhole()) {
-            if (socket.read(answer) < 0) {
+            if (socket.read(response) < 0) {
                 throw new IOException("the store has closed the connection after: " + text());
             }
         }
@@ -57,7 +57,7 @@ final class HttpWriter implements Writer, AutoCloseable {
     }
 
     private String text() {
-        return new String(answer.array(), 0, answer.position(), StandardCharsets.US_ASCII);
+        return new String(response.array(), 0, response.position(), StandardCharsets.US_ASCII);
     }
 
     @Override

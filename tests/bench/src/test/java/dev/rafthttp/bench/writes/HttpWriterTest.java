@@ -60,7 +60,7 @@ class HttpWriterTest {
     }
 
     @Test
-    void shouldFailWithTheAnswerWhenTheStoreRefuses() throws Exception {
+    void shouldFailWithTheResponseWhenTheStoreRefuses() throws Exception {
         status = 503;
         try (HttpWriter writer = writer()) {
             assertThatThrownBy(writer::write).isInstanceOf(IOException.class).hasMessageContaining("503");

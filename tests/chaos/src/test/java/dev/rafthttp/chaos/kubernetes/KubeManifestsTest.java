@@ -1,9 +1,9 @@
 package dev.rafthttp.chaos.kubernetes;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.rafthttp.testkit.Checkout;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
 import io.fabric8.kubernetes.api.model.EmptyDirVolumeSource;
@@ -180,7 +180,8 @@ class KubeManifestsTest {
             for (Probe probe : probes) {
                 if (probe.getExec() != null) {
                     String command = probe.getExec().getCommand().get(0);
-                    assertThat(dockerfile).anyMatch(line -> line.matches("COPY deploy/docker/\\S+ \\Q" + command + "\\E"));
+                    assertThat(dockerfile)
+                            .anyMatch(line -> line.matches("COPY deploy/docker/\\S+ \\Q" + command + "\\E"));
                 } else {
                     assertThat(container.getPorts())
                             .extracting(ContainerPort::getName)

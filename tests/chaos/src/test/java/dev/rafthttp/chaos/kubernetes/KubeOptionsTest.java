@@ -2,9 +2,9 @@ package dev.rafthttp.chaos.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.admin.config.Mistakes;
-import dev.rafthttp.admin.config.WrongOptionsException;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
@@ -38,22 +38,22 @@ class KubeOptionsTest {
     /** bin/rafthttp reads this variable. */
     private static final String JAVA_OPTS = "JAVA_OPTS";
 
-    /** A mistake that is made on purpose, so that the sidecar says what else it finds, and does not start. */
-    private static final Map<String, String> MISTAKE = Map.of("RAFTHTTP_LOG_FORMAT", "none");
+    /** An error that is made on purpose, so that the sidecar says what else it finds, and does not start. */
+    private static final Map<String, String> ERROR = Map.of("RAFTHTTP_LOG_FORMAT", "none");
 
     static List<KubeManifests> all() throws IOException, InterruptedException {
         return KubeManifestsTest.all();
     }
 
     private static CommandLine rafthttp(Map<String, String> environment) {
-        Mistakes mistakes = new Mistakes();
+        ValidationErrors errors = new ValidationErrors();
         return Commands.commandLine(
                 new String[0],
                 environment,
                 System.out,
                 System.err,
-                mistakes,
-                List.of(new SidecarCommand(mistakes, new CountDownLatch(0))));
+                errors,
+                List.of(new SidecarCommand(errors, new CountDownLatch(0))));
     }
 
     private static CommandSpec sidecar() {
@@ -89,40 +89,40 @@ class KubeOptionsTest {
     @MethodSource("all")
     void shouldSetOnlyValuesThatTheSidecarTakes(KubeManifests manifests) {
         for (String pod : manifests.podNames()) {
-            assertThat(mistakes(manifests.environment("sidecar", pod)))
+            assertThat(errors(manifests.environment("sidecar", pod)))
                     .as(pod)
                     .allMatch(KubeOptionsTest::isAboutAFileOfTheSecret);
         }
     }
 
     /** Which are there in a pod, and here are not. */
-    private static boolean isAboutAFileOfTheSecret(String mistake) {
-        return mistake.contains("/etc/rafthttp/tls/") && mistake.endsWith("is not there");
+    private static boolean isAboutAFileOfTheSecret(String error) {
+        return error.contains("/etc/rafthttp/tls/") && error.endsWith("is not there");
     }
 
     @Test
     void shouldSeeAWrongValueWhenThereIsOne() throws IOException {
         KubeManifests base = KubeManifests.ofBase();
 
-        assertThat(mistakes(base.environment("sidecar", "rafthttp-3"))).anyMatch(line -> line.contains("rafthttp-3"));
+        assertThat(errors(base.environment("sidecar", "rafthttp-3"))).anyMatch(line -> line.contains("rafthttp-3"));
     }
 
-    private static List<String> mistakes(Map<String, String> environment) {
-        CommandLine rafthttp = rafthttp(Stream.of(environment, MISTAKE)
+    private static List<String> errors(Map<String, String> environment) {
+        CommandLine rafthttp = rafthttp(Stream.of(environment, ERROR)
                 .flatMap(map -> map.entrySet().stream())
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
-        List<String> mistakes = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         rafthttp.setExecutionExceptionHandler((failure, command, ignored) -> {
-            if (!(failure instanceof WrongOptionsException wrong)) {
+            if (!(failure instanceof ValidationException wrong)) {
                 throw failure;
             }
-            mistakes.addAll(wrong.mistakes());
+            errors.addAll(wrong.errors());
             return CommandLine.ExitCode.USAGE;
         });
 
         assertThat(rafthttp.execute("sidecar")).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(mistakes.removeIf(line -> line.startsWith("--log-format"))).isTrue();
-        return mistakes;
+        assertThat(errors.removeIf(line -> line.startsWith("--log-format"))).isTrue();
+        return errors;
     }
 
     @ParameterizedTest

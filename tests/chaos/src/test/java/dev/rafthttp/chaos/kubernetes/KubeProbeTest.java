@@ -1,9 +1,9 @@
 package dev.rafthttp.chaos.kubernetes;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,8 +25,8 @@ class KubeProbeTest {
     @BeforeEach
     void listen() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        answer("/healthz", 200);
-        answer("/readyz", 503);
+        respond("/healthz", 200);
+        respond("/readyz", 503);
         server.start();
     }
 
@@ -35,7 +35,7 @@ class KubeProbeTest {
         server.stop(0);
     }
 
-    private void answer(String path, int status) {
+    private void respond(String path, int status) {
         server.createContext(path, exchange -> {
             exchange.sendResponseHeaders(status, -1);
             exchange.close();
@@ -54,7 +54,7 @@ class KubeProbeTest {
     @Test
     void shouldBeReadyWhenTheSidecarHasANode() throws Exception {
         server.removeContext("/readyz");
-        answer("/readyz", 200);
+        respond("/readyz", 200);
 
         assertThat(run(KubeManifests.ofBase()
                         .container("sidecar")

@@ -61,7 +61,7 @@ final class Acknowledgements {
                         alive,
                         "20,000 messages, while Raft takes none for 3 s",
                         "never 1.5 s without an acknowledgement, and in the end one of 20,000",
-                        Acknowledgements::heldBack,
+                        Acknowledgements::backpressured,
                         Need.PUSH,
                         Need.NODE));
     }
@@ -152,7 +152,7 @@ final class Acknowledgements {
         }
     }
 
-    private static String heldBack(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static String backpressured(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         NodeRaft raft = (NodeRaft) subject.raft();
         raft.pause();
         try (PushedFeed feed = open(subject)) {

@@ -28,7 +28,7 @@ final class Checks {
     private Checks() {}
 
     /** Sends a request, and expects a status and a body that begins with these words. */
-    static Script answers(Function<Subject, Request> request, Bytes body, int status, String words) {
+    static Script responses(Function<Subject, Request> request, Bytes body, int status, String words) {
         return subject -> {
             byte[] bytes = body.apply(subject);
             Request head = request.apply(subject);
@@ -39,11 +39,11 @@ final class Checks {
         };
     }
 
-    static String expect(Answer answer, int status, String words) throws BrokenRuleException {
-        if (answer.status() != status || !answer.text().startsWith(words)) {
-            throw new BrokenRuleException(answer.toString());
+    static String expect(Answer response, int status, String words) throws BrokenRuleException {
+        if (response.status() != status || !response.text().startsWith(words)) {
+            throw new BrokenRuleException(response.toString());
         }
-        return answer.toString();
+        return response.toString();
     }
 
     /** A message with a mark, as a frame of a stream. */

@@ -100,7 +100,7 @@ final class Heads {
             String words,
             List<Need> needs) {
         Case.Script script =
-                Checks.answers(subject -> spoilt.apply(good.apply(subject)), ignored -> Checks.NOTHING, 412, words);
+                Checks.responses(subject -> spoilt.apply(good.apply(subject)), ignored -> Checks.NOTHING, 412, words);
         return new Case(id, rule, sent, "412 `" + words + "`", script, needs);
     }
 
@@ -112,7 +112,7 @@ final class Heads {
                         sender,
                         "a request for a stream from a member that is not known",
                         "404 `error sender not found`",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> from(subject, "abc123"),
                                 ignored -> Checks.NOTHING,
                                 404,
@@ -122,14 +122,14 @@ final class Heads {
                         sender,
                         "a request for a stream from `xyz`, which is no ID",
                         "404 `invalid from`",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> from(subject, "xyz"), ignored -> Checks.NOTHING, 404, "invalid from")),
                 Case.of(
                         "stream.other-addressee",
                         "`X-Raft-To` is the member that is asked.",
                         "a request for a stream with the ID of another member in `X-Raft-To`",
                         "412 `to field mismatch`",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> stream(subject)
                                         .with(
                                                 Request.TO,
@@ -142,7 +142,7 @@ final class Heads {
                         "There are two streams, msgapp and message.",
                         "`GET /raft/stream/other/{from}`",
                         "404 `invalid path`",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> subject.request(
                                         "GET",
                                         "/raft/stream/other/"
@@ -156,7 +156,7 @@ final class Heads {
                                 + "so that nobody fetches the messages to another.",
                         "`GET /raft/stream/message/{from}`",
                         "412 `dialect mismatch`",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> subject.pull(StreamKind.MESSAGE),
                                 ignored -> Checks.NOTHING,
                                 412,
@@ -167,7 +167,7 @@ final class Heads {
                         "Bodies are never encoded.",
                         "`POST /raft/stream/message` with `Content-Encoding: gzip`",
                         "415",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> subject.push(StreamKind.MESSAGE).with("Content-Encoding", "gzip"),
                                 ignored -> Checks.NOTHING,
                                 415,
@@ -190,15 +190,15 @@ final class Heads {
 
     private static Case method(String id, String method, String path, List<Need> needs) {
         Case.Script script = subject -> {
-            Answer answer = subject.ask(subject.request(method, path), Checks.NOTHING);
-            if (answer.head().field("allow").isEmpty()) {
-                throw new BrokenRuleException(answer + " without `Allow`");
+            Answer response = subject.ask(subject.request(method, path), Checks.NOTHING);
+            if (response.head().field("allow").isEmpty()) {
+                throw new BrokenRuleException(response + " without `Allow`");
             }
-            return Checks.expect(answer, 405, "");
+            return Checks.expect(response, 405, "");
         };
         return new Case(
                 id,
-                "Each path has its methods, which the answer names in `Allow`.",
+                "Each path has its methods, which the response names in `Allow`.",
                 "`" + method + " " + path + "`",
                 "405 with `Allow`",
                 script,

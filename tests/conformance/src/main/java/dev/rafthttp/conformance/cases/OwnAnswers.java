@@ -53,7 +53,7 @@ final class OwnAnswers {
                         "Since etcd 3.5, a member asks whether the cluster is being downgraded.",
                         "`GET /downgrade/enabled`",
                         "200 `false`",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> subject.request("GET", "/downgrade/enabled"),
                                 ignored -> Checks.NOTHING,
                                 200,
@@ -65,23 +65,24 @@ final class OwnAnswers {
                         "All other paths are not found.",
                         "`GET /nothing`",
                         "404",
-                        Checks.answers(
+                        Checks.responses(
                                 subject -> subject.request("GET", "/nothing"), ignored -> Checks.NOTHING, 404, ""),
                         Need.MEMBER));
     }
 
     private static Script json(String path, Judge judge) {
         return subject -> {
-            Answer answer = subject.ask(subject.request("GET", path), Checks.NOTHING);
-            Checks.expect(answer, 200, "");
+            Answer response = subject.ask(subject.request("GET", path), Checks.NOTHING);
+            Checks.expect(response, 200, "");
             try {
-                if (judge.isRight(JsonParser.parseString(answer.text()), subject)) {
+                if (judge.isRight(JsonParser.parseString(response.text()), subject)) {
                     return "200 with all of it";
                 }
             } catch (JsonParseException | IllegalStateException | DateTimeException other) {
-                throw new IOException("answered " + answer + ", which is something else: " + other.getMessage(), other);
+                throw new IOException(
+                        "answered " + response + ", which is something else: " + other.getMessage(), other);
             }
-            throw new BrokenRuleException(answer.toString());
+            throw new BrokenRuleException(response.toString());
         };
     }
 

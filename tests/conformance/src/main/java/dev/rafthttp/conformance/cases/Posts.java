@@ -48,7 +48,7 @@ final class Posts {
                         "Bodies are never encoded.",
                         "a message with `Content-Encoding: gzip`",
                         "415",
-                        Checks.answers(
+                        Checks.responses(
                                 post -> request(post).with("Content-Encoding", "gzip"),
                                 subject -> subject.heartbeat(subject.nextMark()).bytes(),
                                 415,
@@ -83,7 +83,7 @@ final class Posts {
                         RULES,
                         "a MsgHeartbeat to another member",
                         "412 `to field mismatch`",
-                        Checks.answers(
+                        Checks.responses(
                                 Posts::request,
                                 subject -> heartbeat(
                                         subject,
@@ -96,7 +96,7 @@ final class Posts {
                         RULES,
                         "a MsgHeartbeat from another member than the head says",
                         "404 `invalid from`",
-                        Checks.answers(
+                        Checks.responses(
                                 Posts::request,
                                 subject -> heartbeat(
                                         subject,
@@ -129,7 +129,7 @@ final class Posts {
     }
 
     private static Script refused(Bytes body, int status) {
-        return Checks.answers(post -> request(post).with(Request.LENGTH, "0"), body, status, "");
+        return Checks.responses(post -> request(post).with(Request.LENGTH, "0"), body, status, "");
     }
 
     private static byte[] heartbeat(Subject subject, long from, long to) {
@@ -142,8 +142,8 @@ final class Posts {
     private static String taken(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();
-        Answer answer = subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
-        Checks.expect(answer, 204, "");
+        Answer response = subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
+        Checks.expect(response, 204, "");
         subject.takenBefore(mark);
         return "204, and Raft got it";
     }
@@ -154,7 +154,7 @@ final class Posts {
             connection.send(request(subject).with(Request.ENCODING, "chunked"));
             connection.writeChunk(subject.heartbeat(mark).bytes());
             connection.endChunks();
-            Checks.expect(connection.readAnswer(), 204, "");
+            Checks.expect(connection.readResponse(), 204, "");
         }
         subject.takenBefore(mark);
         return "204, and Raft got it";
@@ -172,10 +172,10 @@ final class Posts {
 
     private static String linkHeartbeat(Subject subject) throws IOException, BrokenRuleException {
         byte[] message = RaftMessage.of(MessageType.MsgHeartbeat, 0, 0).bytes();
-        Answer answer = subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
-        if (answer.status() < 400 || answer.status() > 499) {
-            throw new BrokenRuleException(answer.toString());
+        Answer response = subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
+        if (response.status() < 400 || response.status() > 499) {
+            throw new BrokenRuleException(response.toString());
         }
-        return answer.toString();
+        return response.toString();
     }
 }

@@ -36,10 +36,10 @@ final class Sending {
                         Need.MEMBER),
                 Case.of(
                         "send.answered-malformed",
-                        "A malformed version in an answer is an error of that stream alone.",
-                        "an answer with `X-Server-Version: x` to the implementation's request for a stream",
+                        "A malformed version in a response is an error of that stream alone.",
+                        "a response with `X-Server-Version: x` to the implementation's request for a stream",
                         "the process lives, and asks again",
-                        Sending::malformedAnswer,
+                        Sending::malformedResponse,
                         Need.ETCD),
                 Case.of(
                         "send.msgapp",
@@ -66,7 +66,7 @@ final class Sending {
         return "all of them";
     }
 
-    private static String malformedAnswer(Subject subject)
+    private static String malformedResponse(Subject subject)
             throws IOException, BrokenRuleException, InterruptedException {
         subject.peer().announceNext("x");
         try (Feed current = subject.feed(StreamKind.MESSAGE)) {

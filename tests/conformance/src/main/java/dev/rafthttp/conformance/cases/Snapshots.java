@@ -122,7 +122,7 @@ final class Snapshots {
                 }
             }
             connection.endChunks();
-            return connection.readAnswer();
+            return connection.readResponse();
         }
     }
 

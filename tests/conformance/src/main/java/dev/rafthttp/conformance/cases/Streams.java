@@ -30,7 +30,7 @@ final class Streams {
         return List.of(
                 Case.of(
                         "stream.accepted",
-                        "The answer's head is sent at once, and says who answers.",
+                        "The response's head is sent at once, and says who answers.",
                         "`GET /raft/stream/msgapp/{from}`",
                         "200 with `X-Server-Version` and `X-Etcd-Cluster-ID`",
                         Streams::accepted,
@@ -126,9 +126,9 @@ final class Streams {
             // The head may come before the stream is in use.
             body.read();
             newer.send(subject.pullAsOther(StreamKind.MSGAPP));
-            Head answer = newer.readHead();
-            if (answer.status() != 200) {
-                throw new BrokenRuleException("the second request was answered " + answer.start());
+            Head response = newer.readHead();
+            if (response.status() != 200) {
+                throw new BrokenRuleException("the second request was answered " + response.start());
             }
             older.within(subject.limit(AT_ONCE));
             expectEnd(body, subject.limit(DEAD));

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * A Raft inside the implementation, such as etcd's. The kit leads the cluster, and sees by the answers to its heartbeats and MsgApps
+ * A Raft inside the implementation, such as etcd's. The kit leads the cluster, and sees by the responses to its heartbeats and MsgApps
  * that they have been taken. It therefore sees no other message.
  */
 final class AnsweringRaft implements Raft {
@@ -25,11 +25,11 @@ final class AnsweringRaft implements Raft {
     private static final int REMOVE = 1;
 
     private final Ids ids;
-    private final PlayedMember peer;
+    private final SimulatedMember peer;
     private final Tail tail;
     private boolean isOtherRemoved;
 
-    AnsweringRaft(int port, Request request, Ids ids, PlayedMember peer, Consumer<Taken> taken)
+    AnsweringRaft(int port, Request request, Ids ids, SimulatedMember peer, Consumer<Taken> taken)
             throws IOException, InterruptedException {
         this.ids = ids;
         this.peer = peer;

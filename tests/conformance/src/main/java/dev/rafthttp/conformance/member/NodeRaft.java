@@ -49,13 +49,13 @@ public final class NodeRaft implements Raft {
     /** Gives the implementation a message to send. */
     public void send(byte[] message) throws IOException {
         byte[] frame = Frames.message(message);
-        Answer answer = ask(
+        Answer response = ask(
                 new Request("POST", "/v1/messages")
                         .with("Content-Type", "application/octet-stream")
                         .with(Request.LENGTH, Integer.toString(frame.length)),
                 frame);
-        if (answer.status() != 200) {
-            throw new IOException("the node's message was refused: " + answer);
+        if (response.status() != 200) {
+            throw new IOException("the node's message was refused: " + response);
         }
     }
 
@@ -63,7 +63,7 @@ public final class NodeRaft implements Raft {
         try (HttpConnection connection = HttpConnection.to(port)) {
             connection.send(request);
             connection.write(body);
-            return connection.readAnswer();
+            return connection.readResponse();
         }
     }
 
@@ -79,9 +79,9 @@ public final class NodeRaft implements Raft {
 
     @Override
     public void removeOther(long term) throws IOException {
-        Answer answer = ask(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
-        if (answer.status() != 204) {
-            throw new IOException("the member was not removed: " + answer);
+        Answer response = ask(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
+        if (response.status() != 204) {
+            throw new IOException("the member was not removed: " + response);
         }
     }
 

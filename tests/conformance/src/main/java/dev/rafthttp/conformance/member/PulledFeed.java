@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * A stream of etcd's dialect: the answer to the implementation's {@code GET}. Until a case takes it, its thread keeps it alive with
+ * A stream of etcd's dialect: the response to the implementation's {@code GET}. Until a case takes it, its thread keeps it alive with
  * link heartbeats. The monitor guards {@code isTaken}.
  */
 final class PulledFeed extends Feed {

@@ -8,7 +8,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A stream of the push dialect: the body of a {@code POST}, whose answer has the acknowledgements. */
+/** A stream of the push dialect: the body of a {@code POST}, whose response has the acknowledgements. */
 public final class PushedFeed extends Feed {
     private final DataInputStream acknowledgements;
 

@@ -36,14 +36,14 @@ public final class Subject implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(2);
 
-    private final Scene scene;
+    private final Fixture scene;
     private final Dialect dialect;
     private final Path folder;
     private final int patience;
-    private final List<PlayedMember> played = new ArrayList<>();
+    private final List<SimulatedMember> played = new ArrayList<>();
     private final BlockingQueue<Taken> taken = new LinkedBlockingQueue<>();
     private final BlockingQueue<byte[]> arrivals = new LinkedBlockingQueue<>();
-    private final PlayedMember peer;
+    private final SimulatedMember peer;
     private long marks = Taken.FIRST_MARK;
     private long term = FIRST_TERM;
     private int runs;
@@ -56,7 +56,7 @@ public final class Subject implements AutoCloseable {
      * @param folder for its data and its output, without those of another subject
      * @param patience how many times as long as usual the kit waits
      */
-    public Subject(Scene scene, Dialect dialect, Path folder, int patience) throws IOException, InterruptedException {
+    public Subject(Fixture scene, Dialect dialect, Path folder, int patience) throws IOException, InterruptedException {
         this.scene = scene;
         this.dialect = dialect;
         this.folder = folder;
@@ -71,9 +71,9 @@ public final class Subject implements AutoCloseable {
         this.raft = connect();
     }
 
-    private PlayedMember play(int port, long id, Consumer<byte[]> arrived) throws IOException {
-        PlayedMember member =
-                new PlayedMember(port, id, scene.ids().member(), scene.ids().cluster(), arrived);
+    private SimulatedMember play(int port, long id, Consumer<byte[]> arrived) throws IOException {
+        SimulatedMember member =
+                new SimulatedMember(port, id, scene.ids().member(), scene.ids().cluster(), arrived);
         played.add(member);
         return member;
     }
@@ -95,7 +95,7 @@ public final class Subject implements AutoCloseable {
 
     private Raft connect() throws IOException, InterruptedException {
         if (scene.isRelay()) {
-            return new RelayedRaft(scene.peerFront(), this::relayedStream, scene.ids(), taken::add);
+            return new RelayedRaft(scene.peerFrontend(), this::relayedStream, scene.ids(), taken::add);
         }
         if (scene.hasNode()) {
             return new NodeRaft(scene.nodePort(), scene.ids().other(), taken::add);
@@ -144,7 +144,7 @@ public final class Subject implements AutoCloseable {
                 .with(Request.FROM, Long.toHexString(ids.peer()))
                 .with(Request.TO, Long.toHexString(ids.member()))
                 .with(Request.CLUSTER, Long.toHexString(ids.cluster()))
-                .with(Request.VERSION, PlayedMember.VERSION)
+                .with(Request.VERSION, SimulatedMember.VERSION)
                 .with(Request.MIN_VERSION, "3.0.0")
                 .with("X-PeerURLs", scene.peerUrl())
                 .with("X-Rafthttp-Instance", INSTANCE);
@@ -185,7 +185,7 @@ public final class Subject implements AutoCloseable {
         try (HttpConnection connection = connection()) {
             connection.send(request);
             connection.write(body);
-            return connection.readAnswer();
+            return connection.readResponse();
         }
     }
 
@@ -313,7 +313,7 @@ public final class Subject implements AutoCloseable {
     }
 
     /** The member that the kit plays. */
-    public PlayedMember peer() {
+    public SimulatedMember peer() {
         return peer;
     }
 
@@ -321,7 +321,7 @@ public final class Subject implements AutoCloseable {
     public void close() throws IOException {
         raft.close();
         run.close();
-        for (PlayedMember member : played) {
+        for (SimulatedMember member : played) {
             member.close();
         }
     }

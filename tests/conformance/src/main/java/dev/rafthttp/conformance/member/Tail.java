@@ -85,7 +85,7 @@ final class Tail implements AutoCloseable {
         }
     }
 
-    /** Waits until there is an answer. */
+    /** Waits until there is a response. */
     synchronized void awaitAttached(Duration limit) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         while (connection == null) {

@@ -25,7 +25,7 @@ public record Taken(long mark, String value) {
         return new Taken(mark, message.length == 0 ? "a link heartbeat" : Value.of(message));
     }
 
-    /** From Raft's answer to a message with a mark, which repeats the mark; empty if this is another message. */
+    /** From Raft's response to a message with a mark, which repeats the mark; empty if this is another message. */
     static Optional<Taken> answered(byte[] message) {
         long type = RaftMessage.typeOf(message);
         long mark = type == MessageType.MsgHeartbeatResp.ordinal()

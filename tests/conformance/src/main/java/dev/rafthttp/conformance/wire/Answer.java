@@ -1,7 +1,7 @@
 package dev.rafthttp.conformance.wire;
 
 /**
- * A whole answer.
+ * A whole response.
  *
  * @param text the body, without white space around it
  */

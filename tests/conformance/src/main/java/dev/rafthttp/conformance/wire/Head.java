@@ -3,13 +3,13 @@ package dev.rafthttp.conformance.wire;
 import java.util.Map;
 
 /**
- * The head of a request or an answer that came.
+ * The head of a request or a response that came.
  *
  * @param start the first line
  * @param fields by their names in lower case
  */
 public record Head(String start, Map<String, String> fields) {
-    /** Of an answer. */
+    /** Of a response. */
     public int status() {
         return Integer.parseInt(start.split(" ", 3)[1]);
     }

@@ -107,8 +107,8 @@ public final class HttpConnection implements AutoCloseable {
         return new SizedBody(in, length.isEmpty() ? 0 : Long.parseLong(length));
     }
 
-    /** Reads an answer to its end, after any {@code 100 Continue}. */
-    public Answer readAnswer() throws IOException {
+    /** Reads a response to its end, after any {@code 100 Continue}. */
+    public Answer readResponse() throws IOException {
         Head head = readHead();
         while (head.status() == 100) {
             head = readHead();

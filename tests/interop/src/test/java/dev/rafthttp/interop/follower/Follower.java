@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A Raft member that follows and votes, and never asks to lead: the answers that etcd's {@code raft.Step} has for a
+ * A Raft member that follows and votes, and never asks to lead: the responses that etcd's {@code raft.Step} has for a
  * follower. Term, vote and log are kept in memory, so it must not be restarted. Guarded by its own lock.
  */
 final class Follower {
@@ -31,7 +31,7 @@ final class Follower {
         this.committed = committed;
     }
 
-    /** Takes a message; the answer to it, if it has one. */
+    /** Takes a message; the response to it, if it has one. */
     synchronized Optional<Message> step(Message m) {
         taken.add(m.getType());
         boolean isCandidacy = m.getType() == MessageType.MsgVote || m.getType() == MessageType.MsgPreVote;
@@ -40,7 +40,7 @@ final class Follower {
             vote = 0;
             leader = 0;
         } else if (m.getTerm() < term) {
-            return answerToThePast(m);
+            return responseToThePast(m);
         }
         if (!isCandidacy) {
             leader = m.getFrom();
@@ -58,25 +58,25 @@ final class Follower {
         };
     }
 
-    /** A deposed leader learns the term from an answer, and a candidate of the past is refused. */
-    private Optional<Message> answerToThePast(Message m) {
+    /** A deposed leader learns the term from a response, and a candidate of the past is refused. */
+    private Optional<Message> responseToThePast(Message m) {
         return switch (m.getType()) {
             case MsgApp, MsgHeartbeat ->
-                Optional.of(answer(m, MessageType.MsgAppResp).build());
+                Optional.of(respond(m, MessageType.MsgAppResp).build());
             case MsgPreVote ->
                 Optional.of(
-                        answer(m, MessageType.MsgPreVoteResp).setReject(true).build());
+                        respond(m, MessageType.MsgPreVoteResp).setReject(true).build());
             default -> Optional.empty();
         };
     }
 
     private Message append(Message m) {
-        Message.Builder answer = answer(m, MessageType.MsgAppResp);
+        Message.Builder response = respond(m, MessageType.MsgAppResp);
         if (m.getIndex() < log.committed()) {
-            return answer.setIndex(log.committed()).build();
+            return response.setIndex(log.committed()).build();
         }
         if (!log.has(m.getIndex(), m.getLogTerm())) {
-            return answer.setIndex(m.getIndex())
+            return response.setIndex(m.getIndex())
                     .setReject(true)
                     .setRejectHint(log.lastIndex())
                     .build();
@@ -85,19 +85,19 @@ final class Follower {
         long matched = m.getIndex() + m.getEntriesCount();
         commit(Math.min(m.getCommit(), matched));
         acknowledged += m.getEntriesCount();
-        return answer.setIndex(matched).build();
+        return response.setIndex(matched).build();
     }
 
     private Message restore(Message m) {
         SnapshotMetadata snapshot = m.getSnapshot().getMetadata();
         log.restore(snapshot.getIndex(), snapshot.getTerm());
-        return answer(m, MessageType.MsgAppResp).setIndex(log.committed()).build();
+        return respond(m, MessageType.MsgAppResp).setIndex(log.committed()).build();
     }
 
     private Message heartbeat(Message m) {
         // The leader sends no commit index beyond what this member has acknowledged.
         commit(m.getCommit());
-        return answer(m, MessageType.MsgHeartbeatResp)
+        return respond(m, MessageType.MsgHeartbeatResp)
                 .setContext(m.getContext())
                 .build();
     }
@@ -109,7 +109,7 @@ final class Follower {
         if (granted && !isPre) {
             vote = m.getFrom();
         }
-        return answer(m, isPre ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp)
+        return respond(m, isPre ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp)
                 .setTerm(granted ? m.getTerm() : term)
                 .setReject(!granted)
                 .build();
@@ -119,7 +119,7 @@ final class Follower {
         log.commit(index).forEach(committed);
     }
 
-    private Message.Builder answer(Message m, MessageType type) {
+    private Message.Builder respond(Message m, MessageType type) {
         return Message.newBuilder().setType(type).setFrom(id).setTo(m.getFrom()).setTerm(term);
     }
 
@@ -133,7 +133,7 @@ final class Follower {
                 .build();
     }
 
-    /** The index in the last answer to a MsgReadIndex; 0 before the first. */
+    /** The index in the last response to a MsgReadIndex; 0 before the first. */
     synchronized long readIndex() {
         return readIndex;
     }

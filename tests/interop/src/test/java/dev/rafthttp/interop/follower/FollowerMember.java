@@ -44,12 +44,12 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
         send(follower.toLeader(MessageType.MsgProp, PutStore.put(key, value)));
     }
 
-    /** Asks the leader up to which index a read must be applied. {@link #readIndex} has the answer. */
+    /** Asks the leader up to which index a read must be applied. {@link #readIndex} has the response. */
     public void askForReadIndex() {
         send(follower.toLeader(MessageType.MsgReadIndex, PutStore.put("read", "1")));
     }
 
-    /** The last answer to {@link #askForReadIndex}; 0 before the first. */
+    /** The last response to {@link #askForReadIndex}; 0 before the first. */
     public long readIndex() {
         return follower.readIndex();
     }
@@ -84,7 +84,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
         return List.copyOf(removals);
     }
 
-    /** Why it failed to take messages; the transport then gives up the stream, and the member is without an answer. */
+    /** Why it failed to take messages; the transport then gives up the stream, and the member is without a response. */
     public List<RuntimeException> failures() {
         return List.copyOf(failures);
     }

@@ -1,12 +1,12 @@
 package dev.rafthttp.system.clients;
 
-import dev.rafthttp.testkit.Jvm;
-import dev.rafthttp.testkit.ChildProcess;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -132,12 +132,12 @@ final class RaftMember implements AutoCloseable {
         return HTTP.send(request, BodyHandlers.ofString());
     }
 
-    /** Asks until the answer is 200: there may be no leader now. What is asked must be the same when it is done twice. */
+    /** Asks until the response is 200: there may be no leader now. What is asked must be the same when it is done twice. */
     String get(String method, String path, String body) {
         return await(method + " " + path + " at the member whose logs are in " + folder)
                 .atMost(PATIENCE)
                 .ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> ask(method, path, body), answer -> answer.statusCode() == 200)
+                .until(() -> ask(method, path, body), response -> response.statusCode() == 200)
                 .body();
     }
 

@@ -1,10 +1,10 @@
 package dev.rafthttp.system.clients;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rafthttp.testkit.CargoCache;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -84,15 +84,15 @@ class CommandPageTest {
 
     @Test
     void shouldNameTheLineWhenThePageSaysWhatNobodyUnderstands() {
-        assertMistake("\n<!-- notrun: x -->\n```\na\n```", "page.md:2: unknown directive 'notrun'");
-        assertMistake("<!-- not run: x -->\nprose\n```\na\n```", "page.md:2: a directive without a block");
-        assertMistake("<!-- not run: x -->\n```java\na\n```", "page.md:2: a directive above a block of java");
-        assertMistake("<!-- not run -->\n```\na\n```", "page.md:2: no reason why the block is not run");
-        assertMistake("```\na\n", "page.md:1: a block that is not closed");
-        assertMistake("```\na  # all of it\n```", "page.md:1: a comment among commands");
+        assertInvalid("\n<!-- notrun: x -->\n```\na\n```", "page.md:2: unknown directive 'notrun'");
+        assertInvalid("<!-- not run: x -->\nprose\n```\na\n```", "page.md:2: a directive without a block");
+        assertInvalid("<!-- not run: x -->\n```java\na\n```", "page.md:2: a directive above a block of java");
+        assertInvalid("<!-- not run -->\n```\na\n```", "page.md:2: no reason why the block is not run");
+        assertInvalid("```\na\n", "page.md:1: a block that is not closed");
+        assertInvalid("```\na  # all of it\n```", "page.md:1: a comment among commands");
     }
 
-    private static void assertMistake(String page, String message) {
+    private static void assertInvalid(String page, String message) {
         assertThatThrownBy(() -> blocks(page))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(message);

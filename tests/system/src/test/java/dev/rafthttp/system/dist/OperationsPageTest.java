@@ -1,8 +1,8 @@
 package dev.rafthttp.system.dist;
 
-import dev.rafthttp.testkit.Checkout;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package dev.rafthttp.system.process;
 
-import dev.rafthttp.testkit.Jvm;
-import dev.rafthttp.testkit.ChildProcess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Jvm;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,9 +36,9 @@ public final class Shortages implements AutoCloseable {
      * @param url where it is sent to
      * @param head the request's line and headers, with plain line ends
      * @param method as in {@link DebuggedJvm#failAt}
-     * @param status of the answer when there is memory
+     * @param status of the response when there is memory
      * @param isLasting whether that answer lasts until the client goes
-     * @param before sends what the answer needs
+     * @param before sends what the response needs
      */
     public record Endpoint(
             URI url, String head, byte[] body, String method, int status, boolean isLasting, Before before) {
@@ -49,22 +49,22 @@ public final class Shortages implements AutoCloseable {
             void prepare() throws Exception;
         }
 
-        /** A request without a body, to which there is one answer. */
+        /** A request without a body, to which there is one response. */
         public static Endpoint get(URI url, String path, String method) {
             return of(url, "GET " + path, new byte[0], method, 200);
         }
 
-        /** A request to which there is one answer. */
+        /** A request to which there is one response. */
         public static Endpoint of(URI url, String head, byte[] body, String method, int status) {
             return new Endpoint(url, head, body, method, status, false, () -> {});
         }
 
-        /** The same request, whose answer lasts. */
+        /** The same request, whose response lasts. */
         public Endpoint lasting() {
             return after(before);
         }
 
-        /** The same request, whose answer lasts, and needs something first. */
+        /** The same request, whose response lasts, and needs something first. */
         public Endpoint after(Before what) {
             return new Endpoint(url, head, body, method, status, true, what);
         }
@@ -102,14 +102,14 @@ public final class Shortages implements AutoCloseable {
         endpoint.before.prepare();
         jvm.failAt(endpoint.method);
 
-        String answer;
+        String response;
         try (Socket socket = send(endpoint)) {
-            answer = rest(socket);
+            response = rest(socket);
         }
 
         jvm.awaitFailure();
         if (!endpoint.isLasting) {
-            assertThat(answer).startsWith("HTTP/1.1 503 ");
+            assertThat(response).startsWith("HTTP/1.1 503 ");
         }
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(errors()).as(process.output()).isEqualTo(before + 1));

@@ -1,0 +1,154 @@
+package dev.rafthttp.admin.dashboard;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.TransportMonitor;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.events.EventsApi;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.admin.metrics.History;
+import dev.rafthttp.admin.metrics.HistoryApi;
+import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.metrics.PeerMetrics;
+import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.raftpb.Message;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * Shows transports of this process on the page that a sidecar and a relay have, as {@code rafthttp demo} does with its
+ * members. Any thread.
+ */
+public final class ClusterDashboard implements AutoCloseable {
+    private static final Set<String> SHOWN =
+            Set.of("rafthttp_sent_messages", "rafthttp_dropped_messages", "rafthttp_queued_messages");
+
+    private final URI url;
+    private final ClusterId cluster;
+    private final EventLog log = new EventLog();
+    private final EventLog.Room lanes = log.keepingAll();
+    private final EventsApi events = new EventsApi(log);
+    private final PrometheusMetrics counts = new PrometheusMetrics();
+    private final MetricsApi metrics = new MetricsApi(counts, List.of());
+    private final History history = metrics.history(SHOWN);
+    private final Tap tap = new Tap();
+    private final Map<MemberId, TransportMonitor> transports = new ConcurrentSkipListMap<>();
+    private final ApiServer server;
+
+    /** What {@code GET /v1/status} answers. */
+    private record Document(ClusterId cluster, String form, String run, List<OneTransport> transports) {}
+
+    private record OneTransport(MemberId member, List<PeerDocument> peers) {}
+
+    private record LaneEvent(MemberId from, MemberId to, String lane) {}
+
+    /** @param url on loopback */
+    public ClusterDashboard(URI url, ClusterId cluster) {
+        this.url = url;
+        this.cluster = cluster;
+        server = new ApiServer(url, Optional.empty(), Optional.empty(), new HistoryApi(history, new Api()));
+    }
+
+    public void start() {
+        history.start();
+        server.start();
+    }
+
+    public URI url() {
+        return url;
+    }
+
+    /** The metrics that a member's transport needs, so that the page can show it. */
+    public TransportMetrics metrics(MemberId member) {
+        TransportMetrics told = peer -> new Lanes(member, peer);
+        return counts.of(member).and(told);
+    }
+
+    /** Shows a member from now on. A later transport of the same member replaces the earlier one. */
+    public void show(MemberId member, TransportMonitor transport) {
+        transports.put(member, transport);
+    }
+
+    /** A member sends a message. */
+    public void sent(Message message) {
+        tap.saw(message);
+    }
+
+    @Override
+    public void close() {
+        events.close();
+        tap.close();
+        history.close();
+        server.close();
+    }
+
+    private Document status() {
+        return new Document(
+                cluster,
+                "process",
+                log.run(),
+                transports.entrySet().stream()
+                        .map(each -> new OneTransport(
+                                each.getKey(),
+                                each.getValue().status().peers().stream()
+                                        .map(peer -> PeerDocument.of(peer, Optional.empty()))
+                                        .toList()))
+                        .toList());
+    }
+
+    @Override
+    public String toString() {
+        return "page of the members " + transports.keySet() + " at " + url;
+    }
+
+    /** Reports the lanes from one member to another. */
+    private final class Lanes implements PeerMetrics {
+        private final MemberId from;
+        private final MemberId to;
+
+        Lanes(MemberId from, MemberId to) {
+            this.from = from;
+            this.to = to;
+        }
+
+        @Override
+        public void attached(Lane lane) {
+            lanes.add("lane-attached", new LaneEvent(from, to, lane.label()));
+        }
+
+        @Override
+        public void detached(Lane lane) {
+            lanes.add("lane-detached", new LaneEvent(from, to, lane.label()));
+        }
+    }
+
+    /** What the page asks for. */
+    private final class Api extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) throws Exception {
+            switch (Request.getPathInContext(request)) {
+                case "/v1/status" -> Json.get(request, response, callback, status());
+                case EventsApi.PATH -> events.handle(request, response, callback);
+                case Tap.PATH -> tap.handle(request, response, callback);
+                case MetricsApi.PATH -> metrics.handle(request, response, callback);
+                default -> {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+}

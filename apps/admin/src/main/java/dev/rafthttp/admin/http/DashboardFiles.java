@@ -1,0 +1,116 @@
+package dev.rafthttp.admin.http;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * Answers {@code GET /} with the page that shows the cluster, and serves the page's files below {@code /page/}. All other
+ * requests go to the API. Any thread.
+ *
+ * <p>The files are the same for everybody and hold nothing of this cluster, so they need no token. The page itself asks
+ * the user for the token, and sends it with its requests to the API.
+ */
+final class DashboardFiles extends Handler.Wrapper {
+    private static final String OWN = "/dev/rafthttp/admin/dashboard/";
+    private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+
+    private static final String SCRIPT = "text/javascript; charset=utf-8";
+    private static final String STYLE = "text/css; charset=utf-8";
+
+    /** What a browser can ask for, and nothing else, so that no path leads out of the page's folder. */
+    private static final Map<String, File> FILES = Map.ofEntries(
+            Map.entry("/", new File(OWN + "index.html", "text/html; charset=utf-8")),
+            Map.entry("/page/icon.svg", new File(OWN + "icon.svg", "image/svg+xml")),
+            Map.entry("/page/page.css", new File(OWN + "page.css", STYLE)),
+            own("page.js"),
+            own("api.js"),
+            own("charts.js"),
+            own("dom.js"),
+            own("model.js"),
+            own("picture.js"),
+            own("tap.js"),
+            own("words.js"),
+            Map.entry("/page/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
+            Map.entry("/page/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
+
+    /** How the page learns whether to ask for a token. Otherwise, its first request would be refused and logged. */
+    private static final String NO_TOKEN = "<meta name=\"token\" content=\"none\">";
+
+    private static final String TOKEN = "<meta name=\"token\" content=\"needed\">";
+
+    /**
+     * The page runs only its own files, and talks only to the server that it came from. No other page can frame it. Text
+     * cannot become markup, even by accident, because the scripts may not use HTML in strings.
+     */
+    private static final HttpFields HEADERS = HttpFields.build()
+            .put(
+                    "Content-Security-Policy",
+                    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
+                            + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+                            + " require-trusted-types-for 'script'; trusted-types 'none'")
+            .put("X-Content-Type-Options", "nosniff")
+            .put("Referrer-Policy", "no-referrer")
+            .put("Cross-Origin-Opener-Policy", "same-origin")
+            .put("Cross-Origin-Resource-Policy", "same-origin")
+            // After an update of the server, an old script would ask for what is no longer there.
+            .put(HttpHeader.CACHE_CONTROL, "no-store")
+            .asImmutable();
+
+    private final boolean needsToken;
+
+    private record File(String resource, String type) {
+        byte[] read() throws IOException {
+            try (InputStream content =
+                    Objects.requireNonNull(DashboardFiles.class.getResourceAsStream(resource), resource)) {
+                return content.readAllBytes();
+            }
+        }
+    }
+
+    private static Map.Entry<String, File> own(String script) {
+        return Map.entry("/page/" + script, new File(OWN + script, SCRIPT));
+    }
+
+    /** @param needsToken whether the API needs a token */
+    DashboardFiles(boolean needsToken, Handler api) {
+        super(api);
+        this.needsToken = needsToken;
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        File file = FILES.get(Request.getPathInContext(request));
+        if (file == null) {
+            return super.handle(request, response, callback);
+        }
+        if (Json.isAllowed(request, response, callback, "GET", "HEAD")) {
+            byte[] content = file.read();
+            if (needsToken && file.type().startsWith("text/html")) {
+                content = new String(content, StandardCharsets.UTF_8)
+                        .replace(NO_TOKEN, TOKEN)
+                        .getBytes(StandardCharsets.UTF_8);
+            }
+            response.setStatus(HttpStatus.OK_200);
+            response.getHeaders().add(HEADERS).put(HttpHeader.CONTENT_TYPE, file.type());
+            response.write(true, ByteBuffer.wrap(content), callback);
+        }
+        return true;
+    }
+
+    /** Reads a file before it answers. */
+    @Override
+    public InvocationType getInvocationType() {
+        return InvocationType.BLOCKING;
+    }
+}

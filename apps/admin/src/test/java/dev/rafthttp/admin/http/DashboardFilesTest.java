@@ -1,0 +1,113 @@
+package dev.rafthttp.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the server answers for the page. PageTest shows it in a browser. */
+class DashboardFilesTest {
+    private static final Pattern OWN_FILE = Pattern.compile("(?:src|href)=\"(/page/[^\"]+)\"");
+    private static final Pattern IMPORT = Pattern.compile("from \"\\.(/[^\"]+)\"");
+
+    private final URI url = FreeUrls.next();
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    @TempDir
+    Path folder;
+
+    private final Handler api = new Handler.Abstract() {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            response.setStatus(299);
+            callback.succeeded();
+            return true;
+        }
+    };
+
+    private HttpResponse<String> ask(String method, String path) throws IOException, InterruptedException {
+        return http.send(
+                HttpRequest.newBuilder(url.resolve(path))
+                        .method(method, BodyPublishers.noBody())
+                        .build(),
+                BodyHandlers.ofString());
+    }
+
+    private static List<String> paths(Pattern pattern, String text) {
+        return pattern.matcher(text)
+                .results()
+                .map((MatchResult found) -> found.group(1))
+                .toList();
+    }
+
+    @Test
+    void shouldServeEveryFileThatThePageNeeds() throws Exception {
+        try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
+            server.start();
+
+            HttpResponse<String> page = ask("GET", "/");
+
+            assertThat(page.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
+            assertThat(page.headers().firstValue("Content-Security-Policy"))
+                    .hasValueSatisfying(
+                            policy -> assertThat(policy).startsWith("default-src 'none'; script-src 'self';"));
+            assertThat(page.body()).contains("name=\"token\" content=\"none\"");
+            assertThat(paths(OWN_FILE, page.body()))
+                    .hasSizeGreaterThan(4)
+                    .allSatisfy(path ->
+                            assertThat(ask("GET", path).statusCode()).as(path).isEqualTo(200));
+            assertThat(paths(IMPORT, ask("GET", "/page/page.js").body()))
+                    .hasSizeGreaterThan(4)
+                    .allSatisfy(
+                            script -> assertThat(ask("GET", "/page" + script).statusCode())
+                                    .as(script)
+                                    .isEqualTo(200));
+            assertThat(ask("HEAD", "/").body()).isEmpty();
+            assertThat(ask("POST", "/").statusCode()).isEqualTo(405);
+        }
+    }
+
+    @Test
+    void shouldLeaveAllOtherPathsToTheApi() throws Exception {
+        try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
+            server.start();
+
+            for (String path : List.of("/page/", "/page/Main.class", "/page/..%2f..%2fMain.class", "/index.html")) {
+                assertThat(ask("GET", path).statusCode()).as(path).isIn(299, 400);
+            }
+        }
+    }
+
+    @Test
+    void shouldNeedNoTokenAndTellThatTheApiNeedsOne() throws Exception {
+        TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "s3cret"));
+        try (ApiServer server = new ApiServer(url, Optional.of(token), Optional.empty(), api)) {
+            server.start();
+
+            assertThat(ask("GET", "/").body())
+                    .contains("name=\"token\" content=\"needed\"")
+                    .doesNotContain("s3cret");
+            assertThat(ask("GET", "/page/page.js").statusCode()).isEqualTo(200);
+            assertThat(ask("GET", "/v1/status").statusCode()).isEqualTo(401);
+        }
+    }
+}

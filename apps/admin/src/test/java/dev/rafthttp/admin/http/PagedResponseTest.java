@@ -1,0 +1,84 @@
+package dev.rafthttp.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.Test;
+
+class PagedResponseTest {
+    private static final int PATIENCE_SECONDS = 20;
+
+    private final URI url = FreeUrls.next();
+    private final BlockingQueue<Runnable> turns = new LinkedBlockingQueue<>();
+    private final CompletableFuture<PagedResponse> opened = new CompletableFuture<>();
+    private final AtomicBoolean isTurn = new AtomicBoolean(true);
+    private final AtomicInteger outOfTurn = new AtomicInteger();
+
+    private final class Paging extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            PagedResponse reply = new PagedResponse(
+                    request, response, callback, PagedResponseTest.this::next, turns::add, over -> {});
+            reply.open();
+            opened.complete(reply);
+            return true;
+        }
+    }
+
+    private byte[] next() {
+        if (isTurn.getAndSet(false)) {
+            return "page\n".getBytes(StandardCharsets.US_ASCII);
+        }
+        outOfTurn.incrementAndGet();
+        return new byte[0];
+    }
+
+    private static void awaitPage(BufferedReader lines) throws IOException {
+        for (String line = lines.readLine(); !"page".equals(line); line = lines.readLine()) {
+            assertThat(line).isNotNull();
+        }
+    }
+
+    /** Otherwise a reader for whom there is always more would keep the page maker from all others. */
+    @Test
+    void shouldMakeOnePageForEachSignal() throws Exception {
+        ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));
+        server.start();
+        try (Socket client = new Socket(url.getHost(), url.getPort())) {
+            client.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
+            client.getOutputStream()
+                    .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            BufferedReader lines =
+                    new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII));
+            awaitPage(lines);
+
+            opened.get(PATIENCE_SECONDS, TimeUnit.SECONDS).signal();
+            Runnable turn = Objects.requireNonNull(turns.poll(PATIENCE_SECONDS, TimeUnit.SECONDS), "no turn");
+            isTurn.set(true);
+            turn.run();
+            awaitPage(lines);
+
+            assertThat(outOfTurn).hasValue(0);
+        } finally {
+            server.close();
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package dev.rafthttp.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.FuzzCorpus;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.server.Request;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives any headers to what chooses by them how a body is read, and how a request is answered. An input is lines of headers. */
+public class RequestHeadersFuzzTest {
+    private static final int ALLOCATED_PER_BYTE = 5_000;
+    private static final String JSON = "application/json";
+    private static final String FRAMES = "application/octet-stream";
+
+    /** Jazzer's entry. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, RequestHeadersFuzzTest::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldChooseWhatIsOfferedOrRefuseWhateverIsAskedFor(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(byte[] input) {
+        HttpFields.Mutable headers = HttpFields.build();
+        new String(input, StandardCharsets.ISO_8859_1).lines().forEach(line -> {
+            int colon = line.indexOf(':');
+            if (colon > 0) {
+                headers.add(line.substring(0, colon), line.substring(colon + 1).strip());
+            }
+        });
+        Request request = Doing.as(Request.class, (method, given) -> headers);
+
+        Optional<String> accepted = Accepted.of(request, FRAMES, JSON);
+        accepted.ifPresent(type -> assertThat(type).isIn(FRAMES, JSON));
+        if (!headers.contains("Accept")) {
+            assertThat(accepted).contains(FRAMES);
+        }
+        try {
+            assertThat(BodyType.check(request, FRAMES, JSON)).isIn(FRAMES, JSON);
+        } catch (RefusedRequestException refused) {
+            assertThat(refused.status()).isEqualTo(415);
+        }
+    }
+}

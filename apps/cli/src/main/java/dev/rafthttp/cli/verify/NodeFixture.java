@@ -1,0 +1,107 @@
+package dev.rafthttp.cli.verify;
+
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.sidecar.Sidecar;
+import dev.rafthttp.sidecar.SidecarOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What surrounds the node while it is tried: a real sidecar, which can be killed and started again, and the peers behind
+ * it, which are played. Belongs to one thread.
+ */
+final class NodeFixture implements AutoCloseable {
+    private static final Duration GRACE = Duration.ofMillis(100);
+
+    private final SidecarOptions options;
+    private final Duration patience;
+    private final int entries;
+    private final NodeRequests requests = new NodeRequests();
+    private final SimulatedRaft raft;
+    private final Path folder;
+    private int runs;
+    private Sidecar sidecar;
+
+    /**
+     * @param patience how long the node may take for whatever it must do
+     * @param entries after how many entries the node's log has lost its beginning
+     */
+    NodeFixture(SidecarOptions options, Duration patience, int entries) {
+        this.options = options;
+        this.patience = patience;
+        this.entries = entries;
+        try {
+            folder = Files.createTempDirectory("rafthttp-verify-node");
+        } catch (IOException e) {
+            throw new CannotRunException("there is no folder for the sidecar: " + e, e);
+        }
+        raft = new SimulatedRaft(options);
+        sidecar = next();
+    }
+
+    private Sidecar next() {
+        runs++;
+        return new Sidecar(options.in(folder.resolve("run-" + runs), GRACE), requests::before);
+    }
+
+    /** @throws CannotRunException if a URL cannot be bound */
+    void start() {
+        raft.start();
+        sidecar.start();
+    }
+
+    /** Kills the sidecar, and starts it again without its folders, as in a container without a volume. */
+    void restart() {
+        // Made before, so that the node is alone for as short as possible: it may step down as leader.
+        Sidecar successor = next();
+        requests.cut();
+        sidecar.kill();
+        sidecar = successor;
+        sidecar.start();
+    }
+
+    Duration patience() {
+        return patience;
+    }
+
+    int entries() {
+        return entries;
+    }
+
+    NodeRequests requests() {
+        return requests;
+    }
+
+    SimulatedRaft raft() {
+        return raft;
+    }
+
+    /** How many messages the sidecar has handed to the node since its last start. */
+    long handedOver() {
+        return sidecar.handedOver();
+    }
+
+    @Override
+    public void close() {
+        requests.cut();
+        sidecar.kill();
+        raft.close();
+        delete();
+    }
+
+    private void delete() {
+        try (Stream<Path> all = Files.walk(folder)) {
+            List<Path> deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
+            for (Path each : deepestFirst) {
+                Files.deleteIfExists(each);
+            }
+        } catch (IOException e) {
+            throw new CannotRunException("the folder " + folder + " cannot be deleted: " + e, e);
+        }
+    }
+}

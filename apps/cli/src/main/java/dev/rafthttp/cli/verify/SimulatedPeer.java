@@ -1,0 +1,132 @@
+package dev.rafthttp.cli.verify;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+
+/** A peer of the node: a real transport, whose Raft is a script. Any thread. */
+final class SimulatedPeer implements RaftCallback, AutoCloseable {
+    /** Short, so that a sidecar that was started again has its peers back before its node steps down as leader. */
+    private static final Duration REDIAL = Duration.ofMillis(50);
+
+    private static final Duration AFTER_REFUSAL = Duration.ofSeconds(1);
+
+    private final MemberId id;
+    private final MemberId node;
+    private final Script script;
+    private final JettyRaftTransport transport;
+    private volatile boolean isNodeRemoved;
+
+    /** What the peer does with the node's messages. */
+    interface Script {
+        /** Takes a message, as {@link RaftCallback#process} does. */
+        CompletionStage<Void> take(SimulatedPeer at, Message message);
+    }
+
+    /** @param options those of the node's sidecar */
+    SimulatedPeer(NodePeer peer, SidecarOptions options, Script script) {
+        this.id = peer.id();
+        this.node = options.member();
+        this.script = script;
+        TransportConfig config = TransportConfig.builder(id, options.cluster())
+                .peerUrls(peer.urls())
+                .peerDialect(options.dialect())
+                .serverVersion(options.version())
+                .redial(REDIAL, REDIAL.multipliedBy(2), AFTER_REFUSAL)
+                .closeTimeout(AFTER_REFUSAL)
+                .build();
+        JettyRaftTransport.Builder builder =
+                JettyRaftTransport.builder(config, this).snapshotReceiver(this::receive);
+        for (URI url : peer.urls()) {
+            UrlHost host = UrlHost.of(url);
+            builder.listen(host.name(), host.port());
+        }
+        transport = builder.build();
+        transport.addPeer(node, options.advertised());
+    }
+
+    /** @throws CannotRunException if the peer's URLs cannot be bound */
+    void start() {
+        try {
+            transport.start();
+        } catch (UncheckedIOException e) {
+            throw new CannotRunException(
+                    "peer " + id + " is played by this command, and must have a free URL of this machine: "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Sends the node a message in this peer's name. */
+    void send(Message.Builder message) {
+        transport.send(message.setFrom(id.value()).setTo(node.value()).build());
+    }
+
+    /** How many messages to the node may have come out of order, or not at all: they were posted, or their stream broke. */
+    long strays() {
+        return transport.status().peers().stream()
+                .flatMap(peer -> peer.lanes().entrySet().stream())
+                .mapToLong(lane -> lane.getValue().inDoubt()
+                        + lane.getValue().dropped().values().stream()
+                                .mapToLong(Long::longValue)
+                                .sum()
+                        + (lane.getKey() == Lane.PIPELINE ? lane.getValue().sent() : 0))
+                .sum();
+    }
+
+    /** Tells the node's sidecar from now on that the node's member has been removed from the cluster. */
+    void removeNode() {
+        isNodeRemoved = true;
+        transport.removePeer(node);
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message) {
+        return script.take(this, message);
+    }
+
+    private CompletionStage<Void> receive(Message snapshot, InputStream database) throws IOException {
+        database.transferTo(OutputStream.nullOutputStream());
+        return process(snapshot);
+    }
+
+    @Override
+    public boolean isIdRemoved(MemberId member) {
+        return isNodeRemoved && member.equals(node);
+    }
+
+    @Override
+    public void reportUnreachable(MemberId member) {}
+
+    @Override
+    public void reportSnapshot(MemberId member, SnapshotStatus status) {}
+
+    @Override
+    public void reportRemoved(RemovedMemberException cause) {}
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+
+    @Override
+    public String toString() {
+        return "played peer " + id;
+    }
+}

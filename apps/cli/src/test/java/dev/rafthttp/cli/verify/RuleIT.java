@@ -1,0 +1,103 @@
+package dev.rafthttp.cli.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.sidecar.SidecarChecks;
+import dev.rafthttp.cli.sidecar.SidecarFlags;
+import dev.rafthttp.cli.verify.Verdict.Kind;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Each rule tells the one node that breaks it from all others. */
+class RuleIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(3);
+    private static final int ENTRIES = 1_200;
+
+    /** With the logs of the nodes, which are kept if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    @Test
+    void shouldFindOnlyTheRuleThatANodeBreaks() throws Exception {
+        Path program = FaultyGoNode.build(folder.toAbsolutePath());
+        ExecutorService atOnce = Executors.newCachedThreadPool();
+        try {
+            Map<Rule, Future<Map<Rule, Verdict>>> runs = new EnumMap<>(Rule.class);
+            for (Rule broken : Rule.values()) {
+                runs.put(broken, atOnce.submit(() -> verdicts(program, broken)));
+            }
+            for (Map.Entry<Rule, Future<Map<Rule, Verdict>>> run : runs.entrySet()) {
+                Map<Rule, Verdict> verdicts = run.getValue().get();
+                assertThat(verdicts.entrySet())
+                        .as("a node that breaks %s: %s", run.getKey(), verdicts)
+                        .filteredOn(each -> each.getValue().kind() == Kind.WRONG)
+                        .extracting(Map.Entry::getKey)
+                        .containsExactly(run.getKey());
+            }
+        } finally {
+            atOnce.shutdownNow();
+        }
+    }
+
+    private Map<Rule, Verdict> verdicts(Path program, Rule broken) throws IOException, InterruptedException {
+        List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
+        SidecarFlags flags = CommandLine.populateCommand(
+                new SidecarFlags(),
+                "--member-id=1",
+                "--cluster-id=1",
+                "--listen-node=" + urls.get(3),
+                "--peer=1=" + urls.get(0),
+                "--peer=2=" + urls.get(1),
+                "--peer=3=" + urls.get(2));
+        SidecarOptions options = new SidecarChecks(flags, new ValidationErrors()).conclude();
+        Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
+        try (NodeFixture stage = new NodeFixture(options, PATIENCE, ENTRIES)) {
+            stage.start();
+            Process node = start(program, broken, urls);
+            try {
+                assertThat(stage.raft().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
+                for (Rule rule : Rule.values()) {
+                    verdicts.put(rule, rule.tryOn(stage));
+                }
+            } finally {
+                node.destroyForcibly().onExit().join();
+            }
+        }
+        return verdicts;
+    }
+
+    private Process start(Path program, Rule broken, List<URI> urls) throws IOException {
+        Path own = Files.createDirectory(folder.resolve("node-" + broken));
+        List<String> command = new ArrayList<>(List.of(
+                program.toString(),
+                "--id=1",
+                "--node=" + urls.get(3),
+                "--members=1=" + urls.get(0) + ",2=" + urls.get(1) + ",3=" + urls.get(2),
+                "--data=" + own.resolve("data"),
+                "--listen=" + urls.get(4).getAuthority()));
+        ProcessBuilder node = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(own.resolve("log").toFile());
+        node.environment().put("FAULT", broken.toString());
+        return node.start();
+    }
+}

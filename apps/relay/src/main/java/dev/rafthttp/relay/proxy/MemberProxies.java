@@ -1,0 +1,341 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.coupling.StreamControl;
+import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.faults.PostFaults;
+import dev.rafthttp.relay.faults.RelayFaults;
+import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.runtime.LogLimiter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * All member proxies, and the one rule between them: <em>a message that A sent leaves by the transport that stands for A</em>.
+ *
+ * <p>Changes are made under the lock of this object; messages pass without it.
+ */
+public final class MemberProxies implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberProxies.class);
+
+    private final Topology topology;
+    private final Traffic traffic;
+    private final QueuedThreadPool threads;
+
+    /** One budget for all member proxies, because they share a heap. */
+    private final MemoryBudget received;
+
+    private final Limits limits;
+
+    /** Distinguishes this run from every other relay and run. */
+    private final String relay = "rafthttp-" + UUID.randomUUID();
+
+    private final Duration grace;
+    private final Map<MemberId, MemberProxy> proxies = new ConcurrentSkipListMap<>();
+    private final RelayEvents events;
+    private final Couplings couplings;
+    private final ScheduledExecutorService timer;
+    private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
+    private final Optional<FaultInjector> faults;
+
+    /**
+     * @param log receives the events
+     * @param grace how long closing may take
+     * @param limits for messages and senders. All member proxies share one part of the heap
+     * @param faults made in the messages; empty: none, and messages pass without any question
+     */
+    public MemberProxies(
+            Topology topology,
+            Traffic traffic,
+            EventLog log,
+            QueuedThreadPool threads,
+            Duration grace,
+            Limits limits,
+            Optional<FaultInjector> faults) {
+        this.topology = topology;
+        this.traffic = traffic;
+        this.threads = threads;
+        this.grace = grace;
+        this.limits = limits;
+        this.faults = faults;
+        this.received = new MemoryBudget(limits.heap().receiveBytes());
+        this.timer = Executors.newSingleThreadScheduledExecutor(MemberProxies::timerThread);
+        this.events = new RelayEvents(log, topology, (task, millis) -> schedule(Duration.ofMillis(millis), task));
+        this.couplings = new Couplings(topology, this::streams, (pause, task) -> schedule(pause, task), events);
+    }
+
+    /** The streams of a member's proxy, if there is one now. */
+    private Optional<StreamControl> streams(MemberId id) {
+        return Optional.ofNullable(proxies.get(id)).map(MemberProxy::streams);
+    }
+
+    private static Thread timerThread(Runnable task) {
+        Thread thread = new Thread(task, "relay-timer");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    private void schedule(Duration pause, Runnable task) {
+        try {
+            timer.schedule(task, pause.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException closed) {
+            LOG.trace("nothing is dialled while the relay closes", closed);
+        }
+    }
+
+    /**
+     * Starts with these members.
+     *
+     * @throws CannotListenException if a URL cannot be bound. After this or any other failure nothing runs
+     */
+    public synchronized void start(Collection<RelayMember> members) {
+        try {
+            for (RelayMember member : members) {
+                create(member).bind();
+            }
+            for (MemberProxy proxy : proxies.values()) {
+                members.forEach(proxy::meet);
+                proxy.start();
+            }
+        } catch (Throwable e) {
+            close();
+            throw e;
+        }
+    }
+
+    private MemberProxy create(RelayMember member) {
+        traffic.know(member.id());
+        Crossing crossing = new Crossing(member.id());
+        MemberProxy proxy = new MemberProxy(
+                member,
+                topology,
+                traffic,
+                crossing,
+                crossing.postFaults,
+                couplings,
+                events,
+                threads,
+                relay,
+                grace,
+                limits,
+                received);
+        proxies.put(member.id(), proxy);
+        return proxy;
+    }
+
+    /**
+     * Adds a member, or moves it, without disturbing the others.
+     *
+     * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
+     */
+    public synchronized void put(RelayMember member) {
+        MemberProxy proxy = proxies.get(member.id());
+        if (proxy == null) {
+            add(member);
+        } else {
+            proxy.update(member);
+        }
+        removed.remove(member.id());
+        for (MemberProxy other : proxies.values()) {
+            other.meet(member);
+        }
+        events.memberPut(member, proxy == null);
+        LOG.info(
+                "member {} ({}) is at {}, next hop {}",
+                member.id(),
+                member.name(),
+                member.frontends(),
+                member.nextHop());
+    }
+
+    private void add(RelayMember member) {
+        MemberProxy proxy = create(member);
+        try {
+            proxy.bind();
+            proxies.values().forEach(other -> proxy.meet(other.member()));
+            proxy.start();
+        } catch (Throwable e) {
+            proxies.remove(member.id());
+            proxy.close();
+            throw e;
+        }
+    }
+
+    /** Removes a member: it has no member proxy from now on, and is told that it has been removed. */
+    public synchronized void remove(MemberId member) {
+        hold(Removal.byApi(member));
+        for (MemberProxy other : proxies.values()) {
+            other.forget(member);
+        }
+        MemberProxy proxy = proxies.remove(member);
+        couplings.forget(member);
+        if (proxy != null) {
+            proxy.close();
+            LOG.info("member {} ({}) has been removed", member, proxy.member().name());
+        }
+    }
+
+    private void hold(Removal removal) {
+        if (removed.putIfAbsent(removal.member(), removal) == null) {
+            events.memberRemoved(removal);
+        }
+    }
+
+    /** The member proxies of all members, in the order of the members' IDs. */
+    public List<MemberProxy> all() {
+        return new ArrayList<>(proxies.values());
+    }
+
+    /** The members that are treated as removed, in the order of their IDs. */
+    public List<Removal> removed() {
+        return new ArrayList<>(removed.values());
+    }
+
+    /** Closes all member proxies at the same time, so that all take no longer than one. */
+    @Override
+    public synchronized void close() {
+        timer.shutdownNow();
+        List<Thread> closing = new ArrayList<>();
+        proxies.forEach((id, proxy) -> {
+            Thread thread = new Thread(proxy::close, "relay-" + id + "-close");
+            thread.setDaemon(true);
+            thread.start();
+            closing.add(thread);
+        });
+        try {
+            for (Thread thread : closing) {
+                thread.join(grace.toMillis());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        proxies.clear();
+    }
+
+    /** Passes messages from one member proxy's streams to the streams of another member proxy. */
+    private final class Crossing implements RaftCallback {
+        private final MemberId proxied;
+        private final LogLimiter malformed = new LogLimiter(System::nanoTime);
+        private final LogLimiter snapshots = new LogLimiter(System::nanoTime);
+
+        /** The way from a sender's stream to its proxy. */
+        private final BiFunction<Message, MemberId, CompletionStage<Void>> way;
+
+        private final PostFaults postFaults;
+
+        Crossing(MemberId proxied) {
+            this.proxied = proxied;
+            if (faults.isPresent()) {
+                RelayFaults made =
+                        new RelayFaults(faults.get(), proxied, this::send, MemberProxies.this::streams, traffic);
+                way = made::pass;
+                postFaults = made;
+            } else {
+                way = this::send;
+                postFaults = PostFaults.NONE;
+            }
+        }
+
+        @Override
+        public CompletionStage<Void> process(Message message) {
+            return process(message, new MemberId(message.getFrom()));
+        }
+
+        /** The sender decides, not the message's {@code from}, because members pass on proposals of others. */
+        @Override
+        public CompletionStage<Void> process(Message message, MemberId sender) {
+            if (message.getType() == MessageType.MsgApp && WireTypes.areWrong(message)) {
+                dropMalformed(sender);
+                return TAKEN;
+            }
+            traffic.tap().saw(message);
+            return way.apply(message, sender);
+        }
+
+        private void dropMalformed(MemberId sender) {
+            traffic.of(sender, proxied).dropped(MessageType.MsgApp, "malformed");
+            long suppressed = malformed.acquire();
+            if (suppressed >= 0) {
+                LOG.warn(
+                        "dropped MsgApp from member {} to member {}, because a field has the wrong wire type; {} more since the last such line",
+                        sender,
+                        proxied,
+                        suppressed);
+            }
+        }
+
+        private CompletionStage<Void> send(Message message, MemberId sender) {
+            MemberProxy proxy = proxies.get(sender);
+            if (proxy != null) {
+                return proxy.send(message);
+            }
+            traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
+            return TAKEN;
+        }
+
+        @Override
+        public boolean isIdRemoved(MemberId id) {
+            return removed.containsKey(id);
+        }
+
+        @Override
+        public void reportUnreachable(MemberId id) {
+            LOG.debug("member {} is out of reach of member {}'s proxy", id, proxied);
+        }
+
+        @Override
+        public void reportSlow(MemberId id, LinkStatus link) {
+            events.slow(proxied, id, link);
+        }
+
+        @Override
+        public void reportSnapshot(MemberId id, SnapshotStatus status) {
+            long suppressed = snapshots.acquire();
+            if (suppressed >= 0) {
+                LOG.info(
+                        "sending a snapshot from member {} to member {} ended: {}; {} more since the last such line",
+                        proxied,
+                        id,
+                        status,
+                        suppressed);
+            }
+        }
+
+        @Override
+        public void reportRemoved(RemovedMemberException cause) {
+            // The member itself is told when it dials the next time.
+            LOG.warn(
+                    "member {} has been removed from its cluster, as another member says, and is refused until it is"
+                            + " added again: {}",
+                    proxied,
+                    cause.getMessage());
+            hold(Removal.told(proxied, cause));
+            couplings.refuse(proxied, cause);
+        }
+    }
+}

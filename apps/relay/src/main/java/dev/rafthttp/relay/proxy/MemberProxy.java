@@ -1,0 +1,222 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.Protocol;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.TransportStatus;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.admin.http.ErrorGuard;
+import dev.rafthttp.codec.MemoryBudget;
+import dev.rafthttp.coupling.StreamControl;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.peer.Peer;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.faults.PostFaults;
+import dev.rafthttp.relay.forwarding.Forwarder;
+import dev.rafthttp.relay.forwarding.PostInspector;
+import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.server.connector.CertifiedPosts;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.http.pathmap.ServletPathSpec;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.handler.PathMappingsHandler;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+
+/**
+ * Acts as one member towards the others: a transport for the streams and a forwarder for all other requests, behind one
+ * frontend. Changed by {@link MemberProxies} only, under its lock; messages are sent from any thread.
+ */
+public final class MemberProxy implements AutoCloseable {
+    private final Topology topology;
+    private final Couplings couplings;
+    private final JettyRaftTransport transport;
+    private final Frontend frontend;
+
+    /** The next hops of the members to which it talks. Read by any thread. */
+    private final Map<MemberId, URI> met = new ConcurrentHashMap<>();
+
+    private boolean started;
+    private volatile RelayMember member;
+
+    /**
+     * @param member the member that it stands for
+     * @param callback takes the messages that its streams bring
+     * @param faults made in what is posted to it
+     * @param couplings decide when its streams open and close
+     * @param events are told what its frontend refuses
+     * @param threads shared by all member proxies
+     * @param relay the name of this run, for its own requests
+     * @param received shared by all member proxies
+     */
+    MemberProxy(
+            RelayMember member,
+            Topology topology,
+            Traffic traffic,
+            RaftCallback callback,
+            PostFaults faults,
+            Couplings couplings,
+            RelayEvents events,
+            QueuedThreadPool threads,
+            String relay,
+            Duration grace,
+            Limits limits,
+            MemoryBudget received) {
+        this.member = member;
+        this.topology = topology;
+        this.couplings = couplings;
+        TransportConfig config = config(member, topology, grace, limits);
+        this.transport = JettyRaftTransport.builder(config, callback)
+                .metrics(traffic.streamsOf(member.id()))
+                .coupler(couplings.of(member.id()))
+                .received(received)
+                .build();
+        ServletContextHandler streams = new ServletContextHandler("/");
+        transport.mountStreamsOn(streams);
+        PathMappingsHandler paths = new PathMappingsHandler();
+        paths.addMapping(new ServletPathSpec(Protocol.STREAM_PATH + "/*"), streams);
+        Handler forwarder = new Forwarder(
+                member.id(),
+                () -> this.member.nextHop(),
+                threads,
+                relay,
+                new PostInspector(
+                        topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, received, faults),
+                transport.tls());
+        paths.addMapping(new ServletPathSpec("/"), certified(forwarder));
+        Handler guarded = new LoopGuard(relay, member.id(), paths);
+        Handler watched = new RefusalWatch(member.id(), traffic::isKnown, events, guarded);
+        Handler whole = new ErrorGuard(traffic::exchangeFailed, watched);
+        this.frontend = new Frontend(threads, whole, grace, transport.tls(), limits.access());
+    }
+
+    /** The configuration of the transport that stands for a member. */
+    public static TransportConfig config(RelayMember member, Topology topology, Duration grace, Limits limits) {
+        TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
+                .peerUrls(member.frontends())
+                .serverVersion(Couplings.UNTOLD)
+                .closeTimeout(grace)
+                .limits(limits.heap())
+                .access(limits.access())
+                .slowDelay(limits.slowDelay());
+        topology.tls().ifPresent(config::tls);
+        return config.build();
+    }
+
+    /** Puts a check of the senders' certificates before posts, if senders must have one. */
+    private Handler certified(Handler posts) {
+        return topology.tls()
+                .filter(PeerTls::clientCertAuth)
+                .map(PeerTls::binding)
+                .filter(binding -> !binding.templates().isEmpty())
+                .<Handler>map(binding -> new CertifiedPosts(binding, this::urlsOf, this::impersonated, posts))
+                .orElse(posts);
+    }
+
+    private List<URI> urlsOf(MemberId other) {
+        URI nextHop = met.get(other);
+        return nextHop == null ? List.of() : List.of(nextHop);
+    }
+
+    private void impersonated(MemberId other) {
+        transport.registry().find(other).ifPresent(Peer::impersonated);
+    }
+
+    public RelayMember member() {
+        return member;
+    }
+
+    /** Takes the ports it listens at, and answers nothing yet. */
+    void bind() {
+        frontend.listen(topology.listens(member));
+    }
+
+    void start() {
+        transport.start();
+        frontend.start();
+        started = true;
+        met.keySet().forEach(other -> couplings.met(member.id(), other));
+    }
+
+    /**
+     * Moves to other frontends and another next hop.
+     *
+     * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
+     */
+    void update(RelayMember changed) {
+        frontend.listen(topology.listens(changed));
+        member = changed;
+    }
+
+    /** Talks to another member, from now on or at another URL. */
+    void meet(RelayMember other) {
+        if (topology.arePeers(member.id(), other.id())) {
+            List<URI> urls = List.of(other.nextHop());
+            if (met.put(other.id(), other.nextHop()) == null) {
+                transport.addPeer(other.id(), urls, topology.dialect(other.id()));
+                // A dial before the transport has started would fail.
+                if (started) {
+                    couplings.met(member.id(), other.id());
+                }
+            } else {
+                transport.updatePeer(other.id(), urls);
+            }
+        }
+    }
+
+    /** No longer talks to another member. */
+    void forget(MemberId other) {
+        met.remove(other);
+        transport.removePeer(other);
+    }
+
+    /** Sends a message of the member that it stands for. The stage waits for room in the lane. */
+    CompletionStage<Void> send(Message message) {
+        return transport.streams().sendWhenRoom(message);
+    }
+
+    /** Opens and closes its streams, each together with its other half. */
+    StreamControl streams() {
+        return transport.streams();
+    }
+
+    public TransportStatus status() {
+        return transport.status();
+    }
+
+    /** The etcd version that the member has announced, and that this member proxy announces; empty before its first stream. */
+    public Optional<ServerVersion> version() {
+        return couplings.versionOf(member.id());
+    }
+
+    /** How many connections to it were closed because of limits, by reason. */
+    public Map<String, Long> refusedConnections() {
+        return frontend.refusedConnections();
+    }
+
+    /** How many requests were answered with a status of 400 or above, by status. */
+    public Map<Integer, Long> refusedRequests() {
+        return frontend.refusedRequests();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+        frontend.close();
+    }
+
+    @Override
+    public String toString() {
+        return "member proxy of " + member + ", " + transport;
+    }
+}

@@ -1,0 +1,99 @@
+package dev.rafthttp.relay.proxy;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.testkit.FreeUrls;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.time.Duration;
+import java.util.AbstractList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A failed start leaves nothing behind. */
+class MemberProxiesTest {
+    private static final Error FAILURE = new OutOfMemoryError("of this test");
+
+    private final QueuedThreadPool threads = new QueuedThreadPool();
+    private final URI frontend = FreeUrls.next();
+    private final RelayMember member = Relays.member(Relays.A, frontend, FreeUrls.next());
+
+    /** The one member, and an error where the start asks for more. */
+    private class Failing extends AbstractList<RelayMember> {
+        @Override
+        public RelayMember get(int index) {
+            if (index > 0) {
+                throw FAILURE;
+            }
+            return member;
+        }
+
+        @Override
+        public int size() {
+            return 2;
+        }
+    }
+
+    @BeforeEach
+    void startThreads() throws Exception {
+        threads.start();
+    }
+
+    @AfterEach
+    void stopThreads() throws Exception {
+        threads.stop();
+    }
+
+    private MemberProxies proxies() {
+        return new MemberProxies(
+                Relays.alone(),
+                new Traffic(),
+                new EventLog(),
+                threads,
+                Duration.ofSeconds(2),
+                Limits.OF_JVM,
+                Optional.empty());
+    }
+
+    private void assertIsReleased() {
+        assertThatCode(() -> new ServerSocket(frontend.getPort(), 1, InetAddress.getLoopbackAddress()).close())
+                .doesNotThrowAnyException();
+    }
+
+    @Test
+    void shouldReleaseTheFrontendsWhenAnErrorEndsTheBinding() {
+        assertThatThrownBy(() -> proxies().start(new Failing())).isSameAs(FAILURE);
+
+        assertIsReleased();
+    }
+
+    @Test
+    void shouldReleaseTheFrontendsWhenAnErrorEndsTheStartAfterTheBinding() {
+        List<RelayMember> members = new Failing() {
+            @Override
+            public int size() {
+                return 1;
+            }
+
+            @Override
+            public void forEach(Consumer<? super RelayMember> action) {
+                throw FAILURE;
+            }
+        };
+
+        assertThatThrownBy(() -> proxies().start(members)).isSameAs(FAILURE);
+
+        assertIsReleased();
+    }
+}

@@ -1,0 +1,367 @@
+package dev.rafthttp.kvstore.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.kv.KvNode;
+import dev.rafthttp.kvstore.kv.KvStore;
+import dev.rafthttp.kvstore.kv.Replica;
+import dev.rafthttp.kvstore.load.WriteLoad;
+import dev.rafthttp.kvstore.load.WriteStats;
+import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.tls.TrustedCa;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three nodes, each on a disk of its own and behind a real sidecar in a process of its own; that of b is at a Unix
+ * socket, and that of c speaks TLS and asks for a token.
+ */
+class NodeProcessIT {
+    /**
+     * After this time a cluster counts as stuck. On a machine with a load of 50 the sidecars needed a minute to
+     * connect.
+     */
+    private static final Duration LIMIT = Duration.ofMinutes(5);
+
+    private static final List<String> NAMES = List.of("a", "b", "c");
+    private static final int WRITERS = 64;
+    private static final String TOKEN = "of-the-node";
+
+    private final long seed = System.nanoTime();
+    private final List<URI> urls = Stream.generate(FreeUrls::next).limit(9).toList();
+    private final String initialCluster = urls(0);
+    private final Map<String, ChildProcess> sidecars = new TreeMap<>();
+    private final Map<String, NodeProcess> nodes = new ConcurrentSkipListMap<>();
+    private final StopSignal stop = new StopSignal();
+    private final HttpClient http = HttpClient.newBuilder()
+            .followRedirects(HttpClient.Redirect.NORMAL)
+            .connectTimeout(Duration.ofSeconds(10))
+            .build();
+
+    /** With the logs of the sidecars, which are kept if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    @BeforeEach
+    void issue() throws IOException {
+        TestCa ca = new TestCa("of the sidecar");
+        TestCa.Issued issued = ca.issue("sidecar", "127.0.0.1");
+        Files.writeString(folder.resolve("ca.pem"), ca.pem());
+        Files.writeString(folder.resolve("certificate.pem"), issued.certificatePem());
+        Files.writeString(folder.resolve("key.pem"), issued.keyPem());
+        Files.writeString(folder.resolve("token"), TOKEN);
+    }
+
+    @AfterEach
+    void close() {
+        nodes.values().forEach(NodeProcess::close);
+        sidecars.values().forEach(ChildProcess::close);
+    }
+
+    @Test
+    void shouldLoseNothingWhenNodesAndSidecarsAreKilledAndComeBack() throws Exception {
+        for (String name : NAMES) {
+            startSidecar(name);
+        }
+        NAMES.forEach(this::startNode);
+        await().atMost(LIMIT).untilAsserted(() -> {
+            for (String name : NAMES) {
+                assertThat(get(name, "/readyz").statusCode()).as(name).isEqualTo(200);
+            }
+        });
+        for (String name : NAMES) {
+            put(name, "through-" + name, "value-" + name);
+        }
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        WriteStats stats = new WriteStats();
+        WriteLoad load = new WriteLoad(WRITERS, this::leadingStore, stats, timer, seed);
+        load.start();
+
+        bringBackANode();
+        bringBackTheLeadersSidecar(stats);
+        bringBackTheLeader(stats);
+
+        load.stop();
+        await().atMost(LIMIT).until(load::isDone);
+        timer.shutdownNow();
+        await().atMost(LIMIT).until(this::isLevel);
+        List<Replica> replicas = replicas();
+        assertThat(load.failures()).as("seed %d", seed).isEmpty();
+        assertThat(stats.violations()).as("seed %d", seed).isEmpty();
+        assertThat(Replica.differences(replicas)).as("seed %d", seed).isEmpty();
+        assertThat(load.missingFrom(replicas.get(0).entries()))
+                .as("seed %d", seed)
+                .isEmpty();
+        assertThat(nodes.values())
+                .as("none gave up")
+                .allSatisfy(process -> assertThat(process.failure()).isEmpty());
+        await().atMost(LIMIT).untilAsserted(() -> assertToldAlike(replicas.get(0)));
+
+        List.copyOf(nodes.keySet()).forEach(name -> nodes.remove(name).close());
+        NAMES.forEach(this::startNode);
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(replicas())
+                        .as("only the disks know it now")
+                        .extracting(Replica::digest)
+                        .containsOnly(replicas.get(0).digest()));
+    }
+
+    private List<Replica> replicas() {
+        return nodes.values().stream().map(process -> process.node().replica()).toList();
+    }
+
+    /** A follower is away until the others have forgotten what it lacks, so that it needs a snapshot. */
+    private void bringBackANode() {
+        String leader = awaitLeader();
+        String follower =
+                NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
+        NodeProcess away = nodes.remove(follower);
+        long appliedIndex = away.node().appliedIndex();
+        away.close();
+        // MicroRaft keeps a tenth of the entries between two snapshots, for followers that are a little behind.
+        long forgotten = appliedIndex + KvNode.SNAPSHOT_EVERY / 5;
+        await().atMost(LIMIT)
+                .until(() -> leader().map(nodes::get)
+                        .filter(process -> process.node().snapshotIndex() > forgotten)
+                        .isPresent());
+
+        NodeProcess back = startNode(follower);
+
+        await().atMost(LIMIT).until(() -> back.node().snapshotInstalls() > 0);
+    }
+
+    private void bringBackTheLeadersSidecar(WriteStats stats) throws Exception {
+        String leader = awaitLeader();
+        sidecars.remove(leader).close();
+        awaitMoreWrites(stats);
+        assertThat(get(leader, "/healthz").statusCode()).isEqualTo(200);
+        await().atMost(LIMIT)
+                .untilAsserted(
+                        () -> assertThat(get(leader, "/readyz").body()).contains("no connection to the sidecar"));
+
+        startSidecar(leader);
+
+        await().atMost(LIMIT)
+                .untilAsserted(
+                        () -> assertThat(get(leader, "/readyz").statusCode()).isEqualTo(200));
+    }
+
+    private void bringBackTheLeader(WriteStats stats) {
+        String leader = awaitLeader();
+        nodes.remove(leader).close();
+        awaitMoreWrites(stats);
+
+        startNode(leader);
+        awaitMoreWrites(stats);
+    }
+
+    private void awaitMoreWrites(WriteStats stats) {
+        long wanted = stats.acknowledgedCount() + 10 * WRITERS;
+        await().atMost(LIMIT)
+                .untilAsserted(() ->
+                        assertThat(stats.acknowledgedCount()).as(this::state).isGreaterThan(wanted));
+    }
+
+    /** What the nodes and their sidecars say of themselves, to tell why nothing is written. */
+    private String state() {
+        StringBuilder state = new StringBuilder();
+        nodes.forEach((name, process) -> {
+            KvNode node = process.node();
+            state.append(String.format(
+                    "%n%s: %s, term %d, leader %s, applied %d; its sidecar: %s",
+                    name,
+                    node.isLeader() ? "leads" : "follows",
+                    node.term(),
+                    node.leader(),
+                    node.appliedIndex(),
+                    sidecarStatus(name)));
+        });
+        return state.append(System.lineSeparator()).toString();
+    }
+
+    private String sidecarStatus(String name) {
+        try (SidecarHttp sidecar = new SidecarHttp(
+                sidecarUrl(name), Optional.of(() -> TOKEN), Optional.of(TrustedCa.read(folder.resolve("ca.pem"))))) {
+            sidecar.start();
+            try (InputStream status = sidecar.get("/v1/status", Map.of())) {
+                return new String(status.readAllBytes(), StandardCharsets.UTF_8);
+            }
+        } catch (IOException e) {
+            return e.toString();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return e.toString();
+        }
+    }
+
+    /** Over HTTP every member has the same. */
+    private void assertToldAlike(Replica replica) throws Exception {
+        for (String name : NAMES) {
+            JsonObject status = json(get(name, "/status"));
+            assertThat(status.get("name").getAsString()).isEqualTo(name);
+            assertThat(status.get("member").getAsString())
+                    .isEqualTo(node(name).id().toString());
+            assertThat(status.get("digest").getAsString()).isEqualTo(replica.digest());
+            assertThat(status.get("keys").getAsInt())
+                    .isEqualTo(replica.entries().size());
+            assertThat(status.get("leader").getAsString())
+                    .isEqualTo(node(awaitLeader()).id().toString());
+            JsonObject entries = json(get(name, "/kv/")).getAsJsonObject("entries");
+            assertThat(entries.size()).isEqualTo(replica.entries().size());
+            for (String through : NAMES) {
+                assertThat(new String(
+                                Base64.getDecoder()
+                                        .decode(entries.get("through-" + through)
+                                                .getAsString()),
+                                StandardCharsets.UTF_8))
+                        .isEqualTo("value-" + through);
+            }
+        }
+    }
+
+    private KvNode node(String name) {
+        return Optional.ofNullable(nodes.get(name)).orElseThrow().node();
+    }
+
+    private Optional<KvStore> leadingStore() {
+        return leader().map(nodes::get).map(NodeProcess::node);
+    }
+
+    /** There may be none for a moment, on a busy machine also without a cause. */
+    private String awaitLeader() {
+        return await().atMost(LIMIT).until(this::leader, Optional::isPresent).orElseThrow();
+    }
+
+    private Optional<String> leader() {
+        return nodes.entrySet().stream()
+                .filter(each -> each.getValue().node().isLeader())
+                .max(Comparator.comparingInt(each -> each.getValue().node().term()))
+                .map(Map.Entry::getKey);
+    }
+
+    private boolean isLevel() {
+        return nodes.values().stream()
+                        .map(process -> process.node().appliedIndex())
+                        .distinct()
+                        .count()
+                == 1;
+    }
+
+    private void startSidecar(String name) throws IOException {
+        List<String> options = new ArrayList<>(List.of(
+                "sidecar",
+                "--name=" + name,
+                "--initial-cluster=" + initialCluster,
+                "--listen-node=" + sidecarUrl(name),
+                "--snapshot-dir=" + folder.resolve("snapshots-" + name),
+                "--state-dir=" + folder.resolve("state-" + name)));
+        if (hasTls(name)) {
+            options.addAll(List.of(
+                    "--node-cert-file=" + folder.resolve("certificate.pem"),
+                    "--node-key-file=" + folder.resolve("key.pem"),
+                    "--node-token-file=" + folder.resolve("token")));
+        }
+        Path log = folder.resolve("sidecar-" + name + ".log");
+        sidecars.put(name, Jvm.rafthttp(List.of("-Xmx128m"), options).start(log));
+    }
+
+    private static boolean hasTls(String name) {
+        return name.equals("c");
+    }
+
+    private NodeProcess startNode(String name) {
+        NodeFlags flags = new NodeFlags();
+        flags.member.name = name;
+        flags.member.initialCluster = initialCluster;
+        flags.member.token = "etcd-cluster";
+        flags.sidecar = sidecarUrl(name).toString();
+        if (hasTls(name)) {
+            flags.tokenFile = folder.resolve("token").toString();
+            flags.trustedCaFile = folder.resolve("ca.pem").toString();
+        }
+        flags.dataDir = folder.resolve("data-" + name).toString();
+        flags.listenKv = kvUrl(name).toString();
+        flags.kvUrls = urls(6);
+        NodeProcess process =
+                new NodeProcess(new NodeChecks(flags, new ValidationErrors(), new LogNames()).conclude(), stop);
+        process.start();
+        nodes.put(name, process);
+        return process;
+    }
+
+    private URI sidecarUrl(String name) {
+        if (name.equals("b")) {
+            return URI.create("unix:" + folder.resolve("b.sock"));
+        }
+        String url = url(3 + NAMES.indexOf(name));
+        return URI.create(hasTls(name) ? url.replace("http:", "https:") : url);
+    }
+
+    private URI kvUrl(String name) {
+        return URI.create(url(6 + NAMES.indexOf(name)));
+    }
+
+    private String urls(int first) {
+        return NAMES.stream()
+                .map(name -> name + "=" + url(first + NAMES.indexOf(name)))
+                .collect(Collectors.joining(","));
+    }
+
+    private String url(int number) {
+        return urls.get(number).toString();
+    }
+
+    /** Writes as a client does: at any member, until the write is acknowledged. */
+    private void put(String name, String key, String value) {
+        HttpRequest request = HttpRequest.newBuilder(kvUrl(name).resolve("/kv/" + key))
+                .PUT(BodyPublishers.ofString(value))
+                .build();
+        await().atMost(LIMIT)
+                .until(() -> http.send(request, BodyHandlers.discarding()).statusCode() == 204);
+    }
+
+    private HttpResponse<String> get(String name, String path) throws IOException, InterruptedException {
+        return http.send(HttpRequest.newBuilder(kvUrl(name).resolve(path)).build(), BodyHandlers.ofString());
+    }
+
+    private static JsonObject json(HttpResponse<String> response) {
+        return JsonParser.parseString(response.body()).getAsJsonObject();
+    }
+}

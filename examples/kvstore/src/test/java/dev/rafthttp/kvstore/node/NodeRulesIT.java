@@ -1,0 +1,71 @@
+package dev.rafthttp.kvstore.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The node keeps the rules for a node behind a sidecar. */
+class NodeRulesIT {
+    private static final Duration LIMIT = Duration.ofMinutes(5);
+
+    /** With what verify-node has printed, which is kept if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    @Test
+    void shouldKeepEachRuleThatShows() throws Exception {
+        List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
+        String cluster = "a=" + urls.get(0) + ",b=" + urls.get(1) + ",c=" + urls.get(2);
+        List<String> verifyNode = List.of(
+                "verify-node",
+                "--name=a",
+                "--initial-cluster=" + cluster,
+                "--listen-node=" + urls.get(3),
+                "--entries=5200",
+                "--patience=20s");
+        try (ChildProcess verification =
+                Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(folder.resolve("report"))) {
+            // Closed when it has failed, as its command does.
+            try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
+                node.start();
+
+                await().atMost(LIMIT)
+                        .until(() -> node.failure().isPresent()
+                                || !verification.process().isAlive());
+
+                assertThat(node.failure()).containsInstanceOf(RemovedFromClusterException.class);
+            }
+            assertThat(verification.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
+            assertThat(verification.output())
+                    .contains("right     order", "right     reconnect", "right     removal", ", 0 wrong,");
+        }
+    }
+
+    private NodeOptions options(String cluster, List<URI> urls) {
+        NodeFlags flags = new NodeFlags();
+        flags.member.name = "a";
+        flags.member.initialCluster = cluster;
+        flags.member.token = "etcd-cluster";
+        flags.sidecar = urls.get(3).toString();
+        flags.dataDir = folder.resolve("data").toString();
+        flags.listenKv = urls.get(4).toString();
+        flags.kvUrls = cluster;
+        return new NodeChecks(flags, new ValidationErrors(), new LogNames()).conclude();
+    }
+}

@@ -1,0 +1,454 @@
+package dev.rafthttp.safety;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.EntryType;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Each property with a history that breaks it, and with others that look alike and are allowed. */
+class SafetyCheckerTest {
+    private static final long A = 0xa;
+    private static final long B = 0xb;
+    private static final long C = 0xc;
+    private static final long LONG_AFTER = 3 * SafetyChecker.LATENESS_MILLIS;
+
+    private final List<SafetyViolation> violations = new ArrayList<>();
+    private final SafetyChecker judge = new SafetyChecker(10_000, true, violations::add);
+    private long nowMillis = 1_000_000;
+
+    private void saw(Message.Builder message) {
+        judge.saw(message.build(), nowMillis++);
+    }
+
+    private static Message.Builder message(MessageType type, long from, long to, long term) {
+        return Message.newBuilder().setType(type).setFrom(from).setTo(to).setTerm(term);
+    }
+
+    private static Message.Builder heartbeat(long from, long to, long term, long commit) {
+        return message(MessageType.MsgHeartbeat, from, to, term).setCommit(commit);
+    }
+
+    private static Message.Builder vote(long from, long to, long term) {
+        return message(MessageType.MsgVote, from, to, term).setIndex(1).setLogTerm(1);
+    }
+
+    private static Message.Builder grant(long from, long to, long term) {
+        return message(MessageType.MsgVoteResp, from, to, term);
+    }
+
+    /** A MsgApp after an entry. */
+    private static Message.Builder append(long from, long to, long term, long index, long logTerm, Entry... entries) {
+        return message(MessageType.MsgApp, from, to, term)
+                .setIndex(index)
+                .setLogTerm(logTerm)
+                .addAllEntries(List.of(entries));
+    }
+
+    private static Entry entry(long index, long term, String data) {
+        return Entry.newBuilder()
+                .setIndex(index)
+                .setTerm(term)
+                .setData(ByteString.copyFromUtf8(data))
+                .build();
+    }
+
+    private void shouldHaveFound(SafetyProperty property, String description) {
+        assertThat(violations).singleElement().satisfies(violation -> {
+            assertThat(violation.property()).isEqualTo(property);
+            assertThat(violation.description()).isEqualTo(description);
+        });
+    }
+
+    @Test
+    void shouldFindTwoLeadersWhenTheyAreOfOneTerm() {
+        saw(heartbeat(A, C, 2, 0));
+        saw(heartbeat(B, C, 2, 0));
+
+        shouldHaveFound(SafetyProperty.ELECTION_SAFETY, "term 2 has two leaders, a and b");
+        assertThat(violations.get(0).first())
+                .isEqualTo(new Observation(
+                        Instant.ofEpochMilli(1_000_000),
+                        new MemberId(A),
+                        new MemberId(C),
+                        MessageType.MsgHeartbeat,
+                        2,
+                        "only a leader sends it"));
+        assertThat(violations.get(0).second().from()).isEqualTo(new MemberId(B));
+    }
+
+    @Test
+    void shouldFindNothingWhenLeadersAreOfDifferentTerms() {
+        saw(heartbeat(A, C, 2, 0));
+        saw(heartbeat(B, C, 3, 0));
+        // It does not know yet.
+        saw(heartbeat(A, C, 2, 0));
+        saw(message(MessageType.MsgTimeoutNow, B, A, 3));
+
+        assertThat(violations).isEmpty();
+    }
+
+    /** In MicroRaft, followers send parts of snapshots. */
+    @Test
+    void shouldFindNothingWhenAFollowerSendsASnapshot() {
+        saw(heartbeat(A, C, 2, 0));
+        saw(snapshot(B, C, 2, 10, 1));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindASecondVoteWhenItIsForAnotherCandidate() {
+        saw(grant(C, A, 2));
+        saw(grant(C, B, 2));
+
+        shouldHaveFound(SafetyProperty.SINGLE_VOTE, "member c voted twice in term 2, for a and for b");
+    }
+
+    @Test
+    void shouldFindASecondVoteWhenACandidateVotesForAnother() {
+        saw(vote(A, C, 2));
+        saw(grant(A, B, 2));
+
+        shouldHaveFound(SafetyProperty.SINGLE_VOTE, "member a voted twice in term 2, for a and for b");
+    }
+
+    @Test
+    void shouldFindNothingWhenAVoteIsRepeatedRefusedOrOnlyAskedAbout() {
+        saw(grant(C, A, 2));
+        saw(grant(C, A, 2));
+        saw(grant(C, B, 2).setReject(true));
+        saw(message(MessageType.MsgPreVoteResp, C, B, 2));
+        saw(grant(C, B, 3));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindAChangedEntryWhenIndexAndTermAreTheSame() {
+        saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
+        saw(append(B, C, 3, 0, 0, entry(1, 2, "y")));
+
+        assertThat(violations).singleElement().satisfies(violation -> {
+            assertThat(violation.property()).isEqualTo(SafetyProperty.LOG_MATCHING);
+            assertThat(violation.description()).isEqualTo("entry 1 of term 2 has different contents");
+            assertThat(violation.first().from()).isEqualTo(new MemberId(A));
+            assertThat(violation.first().term()).isEqualTo(2);
+            assertThat(violation.second().from()).isEqualTo(new MemberId(B));
+        });
+    }
+
+    @Test
+    void shouldFindAChangedEntryWhenOnlyItsTypeDiffers() {
+        saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
+        saw(append(
+                A,
+                C,
+                2,
+                0,
+                0,
+                entry(1, 2, "x").toBuilder().setType(EntryType.EntryConfChange).build()));
+
+        shouldHaveFound(SafetyProperty.LOG_MATCHING, "entry 1 of term 2 has different contents");
+    }
+
+    @Test
+    void shouldFindDifferentLogsWhenTheyHaveACommonEntry() {
+        saw(append(A, B, 4, 1, 2, entry(2, 4, "x")));
+        saw(append(A, C, 4, 1, 3, entry(2, 4, "x")));
+
+        assertThat(violations)
+                .extracting(SafetyViolation::description)
+                .contains("different entries are before entry 2 of term 4");
+    }
+
+    /** etcd leaves out the data of an entry in one message, and sends empty data in another. */
+    @Test
+    void shouldFindNothingWhenEmptyDataIsWrittenInTwoWays() {
+        saw(append(A, B, 2, 0, 0, Entry.newBuilder().setIndex(1).setTerm(2).build()));
+        saw(append(A, C, 2, 0, 0, entry(1, 2, "")));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindNothingWhenTheTermOfACompactedEntryIsNotSent() {
+        saw(append(A, B, 4, 7, 3, entry(8, 4, "x")));
+        saw(append(A, C, 4, 7, 0, entry(8, 4, "x")));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindALeaderThatChangesItsLogWhenItIsOfTheSameTerm() {
+        saw(append(A, B, 4, 1, 1, entry(2, 2, "x")));
+        saw(append(A, C, 4, 1, 1, entry(2, 4, "y")));
+
+        shouldHaveFound(SafetyProperty.LEADER_APPEND_ONLY, "the leader of term 4 changed entry 2 of its own log");
+    }
+
+    @Test
+    void shouldFindNothingWhenALaterLeaderReplacesAnEntryThatIsNotCommitted() {
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
+        saw(append(B, C, 3, 1, 1, entry(2, 3, "y")).setCommit(2));
+        // Late.
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindALostEntryWhenItWasCommittedBefore() {
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
+        saw(heartbeat(A, B, 2, 2));
+        saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
+
+        shouldHaveFound(
+                SafetyProperty.LEADER_COMPLETENESS,
+                "entry 2 of term 2 is committed since term 2, and the leader of term 3 has another entry");
+    }
+
+    @Test
+    void shouldFindALostEntryWhenTheCommitIsSeenFirst() {
+        saw(heartbeat(A, B, 2, 2));
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
+        saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
+
+        assertThat(violations)
+                .extracting(SafetyViolation::property)
+                .containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+    }
+
+    @Test
+    void shouldFindALostEntryWhenTheMessageThatCommittedItIsLate() {
+        saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(2));
+
+        assertThat(violations)
+                .extracting(SafetyViolation::property)
+                .containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+    }
+
+    @Test
+    void shouldFindALostEntryWhenItIsInASnapshot() {
+        saw(snapshot(A, B, 2, 7, 2));
+        saw(append(B, C, 3, 7, 1, entry(8, 3, "y")));
+
+        assertThat(violations)
+                .extracting(SafetyViolation::property)
+                .containsExactly(SafetyProperty.LEADER_COMPLETENESS);
+    }
+
+    private static Message.Builder snapshot(long from, long to, long term, long index, long logTerm) {
+        return message(MessageType.MsgSnap, from, to, term)
+                .setSnapshot(Snapshot.newBuilder()
+                        .setMetadata(
+                                SnapshotMetadata.newBuilder().setIndex(index).setTerm(logTerm)));
+    }
+
+    /** The leader of term 2 sent the entry, but the leader of term 4 commits something else at its index. */
+    @Test
+    void shouldFindNothingWhenACommitIndexIsOfAnotherLeader() {
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
+        saw(heartbeat(B, C, 4, 2));
+        saw(append(B, C, 4, 1, 1, entry(2, 3, "y")));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindACommitIndexThatWentBackWhenItIsOfTheSameTerm() {
+        saw(append(A, B, 2, 9, 2).setCommit(9));
+        nowMillis += LONG_AFTER;
+        saw(append(A, B, 2, 9, 2).setCommit(9));
+        saw(append(A, B, 2, 9, 2).setCommit(8));
+
+        shouldHaveFound(
+                SafetyProperty.COMMIT_INDEX,
+                "the commit index of member a, the leader of term 2, went back from 9 to 8");
+    }
+
+    @Test
+    void shouldFindNothingWhenACommitIndexIsLateOrOfAnotherTermOrInAHeartbeat() {
+        saw(append(A, B, 2, 9, 2).setCommit(9));
+        saw(append(A, B, 2, 8, 2).setCommit(8));
+        nowMillis += LONG_AFTER;
+        // What the follower has.
+        saw(heartbeat(A, B, 2, 5));
+        saw(append(A, B, 4, 9, 2).setCommit(8));
+        saw(append(A, C, 4, 9, 2).setCommit(7));
+
+        assertThat(violations).isEmpty();
+    }
+
+    private void elect(long leader, long term, long... voters) {
+        for (long voter : voters) {
+            saw(vote(leader, voter, term));
+            saw(grant(voter, leader, term));
+        }
+    }
+
+    @Test
+    void shouldFindACommitIndexWhenNobodyGotTheEntry() {
+        elect(A, 2, B, C);
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(3));
+
+        shouldHaveFound(
+                SafetyProperty.COMMIT_INDEX,
+                "member a, the leader of term 2, committed entry 3, which it has sent to nobody");
+    }
+
+    @Test
+    void shouldFindNothingWhenACommittedEntryWasSentToAnother() {
+        elect(A, 2, B, C);
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x"), entry(3, 2, "y")).setCommit(1));
+        saw(append(A, C, 2, 1, 1, entry(2, 2, "x")).setCommit(3));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindNothingWhenALeaderMayCommitAlone() {
+        elect(A, 2, B);
+        Entry removal = entry(2, 2, "only a").toBuilder()
+                .setType(EntryType.EntryConfChange)
+                .build();
+        saw(append(A, B, 2, 1, 1, removal).setCommit(1));
+        saw(append(A, B, 2, 2, 2).setCommit(9));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindNothingWhenTheElectionWasNotSeen() {
+        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(9));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindNothingWhenOnlyTheMessagesOfOneMemberAreSeen() {
+        SafetyChecker ofOneMember = new SafetyChecker(10_000, false, violations::add);
+        ofOneMember.saw(vote(A, B, 2).build(), nowMillis);
+        ofOneMember.saw(grant(B, A, 2).build(), nowMillis);
+        ofOneMember.saw(append(A, B, 2, 1, 1).setCommit(9).build(), nowMillis);
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldFindATermThatWentBackWhenAMemberRestarted() {
+        saw(message(MessageType.MsgAppResp, A, B, 7));
+        nowMillis += LONG_AFTER;
+        saw(message(MessageType.MsgAppResp, A, B, 7));
+        saw(vote(A, B, 3));
+
+        shouldHaveFound(SafetyProperty.CURRENT_TERM, "the term of member a went back from 7 to 3");
+    }
+
+    @Test
+    void shouldFindAForgottenTermWhenTheLogIsFromALaterOne() {
+        saw(vote(A, B, 7).setIndex(5).setLogTerm(7));
+
+        shouldHaveFound(
+                SafetyProperty.CURRENT_TERM, "the term of member a went back to 7: its log has an entry of term 7");
+    }
+
+    @Test
+    void shouldFindAForgottenTermWhenALeaderSendsEntriesOfALaterOne() {
+        saw(append(A, B, 6, 1, 1, entry(2, 7, "x")));
+
+        shouldHaveFound(
+                SafetyProperty.CURRENT_TERM, "the term of member a went back to 6: its log has an entry of term 7");
+    }
+
+    @Test
+    void shouldFindNothingWhenLowerTermsAreLateOrOfAppendsOrPreVotes() {
+        saw(message(MessageType.MsgPreVote, A, B, 8));
+        saw(message(MessageType.MsgAppResp, A, B, 7));
+        // From a post that took longer.
+        saw(message(MessageType.MsgHeartbeatResp, A, B, 6));
+        nowMillis += LONG_AFTER;
+        saw(message(MessageType.MsgAppResp, A, B, 7));
+        // The append lane was held up, and the one to another member as well.
+        saw(append(A, B, 5, 1, 1));
+        saw(message(MessageType.MsgAppResp, A, C, 6));
+        saw(message(MessageType.MsgProp, A, B, 0));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldCountAViolationOnceWhenMessagesRepeatIt() {
+        saw(heartbeat(A, C, 2, 0));
+        for (int i = 0; i < 1_000; i++) {
+            saw(heartbeat(B, C, 2, 0));
+        }
+
+        assertThat(judge.report().messages()).isEqualTo(1_001);
+        assertThat(judge.report().count()).isEqualTo(1);
+        assertThat(judge.report().violations()).isEqualTo(violations).hasSize(1);
+    }
+
+    @Test
+    void shouldKeepOnlyTheFirstViolationsWhenThereAreMany() {
+        for (int term = 2; term < 502; term++) {
+            saw(heartbeat(A, C, term, 0));
+            saw(heartbeat(B, C, term, 0));
+        }
+
+        assertThat(violations).hasSize(500);
+        assertThat(judge.report().count()).isEqualTo(500);
+        assertThat(judge.report().violations()).isEqualTo(violations.subList(0, Violations.MAX_KEPT));
+    }
+
+    @Test
+    void shouldStartAnewWhenItForgets() {
+        saw(heartbeat(A, C, 2, 0));
+        saw(heartbeat(B, C, 2, 0));
+        judge.forget();
+        saw(heartbeat(B, C, 2, 0));
+
+        assertThat(judge.report()).isEqualTo(new SafetyReport(1, 0, List.of()));
+        assertThat(violations).hasSize(1);
+    }
+
+    @Test
+    void shouldFindNothingWhenAnEntryIsOlderThanWhatIsKept() {
+        saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
+        saw(append(A, B, 2, 99_999, 2, entry(100_000, 2, "z")));
+        saw(append(A, C, 2, 0, 0, entry(1, 2, "y")));
+
+        assertThat(violations).isEmpty();
+    }
+
+    /** Whatever it is shown, it neither fails nor takes long. */
+    @Test
+    void shouldGoOnWhenNumbersMakeNoSense() {
+        saw(append(A, B, Long.MAX_VALUE, Long.MAX_VALUE - 1, 5, entry(Long.MAX_VALUE, 5, "x"))
+                .setCommit(Long.MAX_VALUE));
+        saw(append(A, B, Long.MAX_VALUE, 0, 0, entry(1, 5, "x")).setCommit(Long.MAX_VALUE));
+        saw(append(A, B, 3, -5, -5, entry(-4, -5, "x")).setCommit(-1));
+        saw(heartbeat(0, 0, 3, 5));
+        saw(snapshot(A, B, -1, -1, -1));
+        saw(Message.newBuilder());
+
+        assertThat(judge.report().messages()).isEqualTo(6);
+    }
+
+    @Test
+    void shouldSayWhatIsExpectedWhenItShallKeepNothing() {
+        assertThatThrownBy(() -> new SafetyChecker(0, true, violations::add))
+                .hasMessage("entries is 0, expected more than 0");
+    }
+}

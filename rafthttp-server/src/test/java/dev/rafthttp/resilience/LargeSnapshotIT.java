@@ -1,0 +1,95 @@
+package dev.rafthttp.resilience;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotReceiver;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/** A snapshot takes the same memory whatever the size of its database. */
+class LargeSnapshotIT {
+    private static final long DATABASE_BYTES = 1L << 30;
+
+    @Test
+    void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat() throws Exception {
+        // Beside the heap the limit holds for what Jetty's pools have outside of it.
+        List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
+        Process process = new ProcessBuilder(
+                        Jvm.main(limits, SmallHeap.class, List.of()).words())
+                .redirectErrorStream(true)
+                .start();
+        String output = read(process);
+
+        assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(output)
+                .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
+        assertThat(process.exitValue()).isZero();
+    }
+
+    private static String read(Process process) throws IOException {
+        try (var in = process.getInputStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** Both members in a JVM whose heap holds an eighth of the database. */
+    static final class SmallHeap {
+        public static void main(String[] args) throws Exception {
+            long[] received = new long[2];
+            SnapshotReceiver receiver = (snapshot, database) -> {
+                CRC32C checksum = new CRC32C();
+                byte[] buffer = new byte[64 << 10];
+                for (int read = database.read(buffer); read >= 0; read = database.read(buffer)) {
+                    checksum.update(buffer, 0, read);
+                    received[0] += read;
+                }
+                received[1] = checksum.getValue();
+                return RaftCallback.TAKEN;
+            };
+            try (JettyRaftTransport from = member(1, SnapshotReceiver.NONE);
+                    JettyRaftTransport to = member(2, receiver)) {
+                from.addPeer(new MemberId(2), to.urls());
+                to.addPeer(new MemberId(1), from.urls());
+                GeneratedData database = new GeneratedData(1, DATABASE_BYTES);
+                from.sendSnapshot(snapshot(), database, DATABASE_BYTES)
+                        .toCompletableFuture()
+                        .get(10, TimeUnit.MINUTES);
+                System.out.printf(
+                        "sent %d bytes of checksum %x, received %d of %x%n",
+                        database.position(), database.checksum(), received[0], received[1]);
+            }
+        }
+
+        private static Message snapshot() {
+            return TestMember.message(MessageType.MsgSnap, 1, 2, 0);
+        }
+
+        private static JettyRaftTransport member(long id, SnapshotReceiver receiver) {
+            JettyRaftTransport transport = JettyRaftTransport.builder(
+                            TransportConfig.builder(new MemberId(id), new ClusterId(0xcafe))
+                                    .dialTimeout(Duration.ofSeconds(30))
+                                    .build(),
+                            new RecordingCallback())
+                    .listen("127.0.0.1", 0)
+                    .snapshotReceiver(receiver)
+                    .build();
+            transport.start();
+            return transport;
+        }
+    }
+}

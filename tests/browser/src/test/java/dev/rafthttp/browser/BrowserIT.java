@@ -1,0 +1,133 @@
+package dev.rafthttp.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A real browser shows a page that sends to the API what a page may send without leave: simple requests. */
+class BrowserIT {
+    private final URI url = FreeUrls.next();
+    private final Queue<String> reached = new ConcurrentLinkedQueue<>();
+    private final CountDownLatch done = new CountDownLatch(1);
+    private HttpServer pages;
+
+    @TempDir
+    Path folder;
+
+    private final Handler api = new Handler.Abstract() {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            reached.add(request.getMethod() + " " + Request.getPathInContext(request));
+            // With 204, a frame would stay as it is, and never tell that it has the response.
+            response.setStatus(200);
+            response.write(true, BufferUtil.EMPTY_BUFFER, callback);
+            return true;
+        }
+    };
+
+    @BeforeEach
+    void start() throws IOException {
+        Chromium.assumeInstalled();
+        pages = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        byte[] page = page().getBytes(StandardCharsets.UTF_8);
+        pages.createContext("/page", exchange -> {
+            exchange.getResponseHeaders().add("Content-Type", "text/html");
+            exchange.sendResponseHeaders(200, page.length);
+            exchange.getResponseBody().write(page);
+            exchange.close();
+        });
+        pages.createContext("/done", exchange -> {
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+            done.countDown();
+        });
+        pages.start();
+    }
+
+    @AfterEach
+    void close() {
+        if (pages != null) {
+            pages.stop(0);
+        }
+    }
+
+    /** Tells when the browser has a response to each of the three, whatever it is. */
+    private String page() {
+        return """
+            <iframe name="frame"></iframe>
+            <form method="post" action="API/v1/form" target="frame" enctype="text/plain"><input name="a"></form>
+            <script>
+            const image = new Promise(ended => {
+              const each = new Image();
+              each.onload = each.onerror = ended;
+              each.src = "API/v1/image";
+            });
+            const text = fetch("API/v1/fetch", {method: "POST", mode: "no-cors", body: "{}"}).catch(() => {});
+            const form = new Promise(ended => {
+              document.querySelector("form").submit();
+              document.querySelector("iframe").onload = ended;
+            });
+            Promise.all([image, text, form]).then(() => fetch("/done"));
+            </script>
+            """.replace("API", url.toString());
+    }
+
+    private void browse() throws Exception {
+        // Another site than the API's, although it is the same machine.
+        String page = "http://localhost:" + pages.getAddress().getPort() + "/page";
+        try (Chromium browser = Chromium.start(folder, page)) {
+            assertThat(done.await(3, TimeUnit.MINUTES))
+                    .as(() -> "the page ends; the browser says " + browser.log())
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void shouldKeepAPageFromTheApi() throws Exception {
+        try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
+                LogLines refusals = LogLines.of(RefusalLog.class)) {
+            server.start();
+
+            browse();
+
+            assertThat(reached).isEmpty();
+            assertThat(refusals.texts()).anyMatch(line -> line.contains("is refused with 403"));
+        }
+    }
+
+    /** So that the test above knows that such a page would do harm. */
+    @Test
+    void shouldSeeAllThreeRequestsWhereNothingGuardsTheApi() throws Exception {
+        try (ApiServer server = new ApiServer(url, api, Duration.ofSeconds(1))) {
+            server.start();
+
+            browse();
+
+            assertThat(reached).contains("GET /v1/image", "POST /v1/fetch", "POST /v1/form");
+        }
+    }
+}

@@ -1,0 +1,230 @@
+package dev.rafthttp.conformance.member;
+
+import dev.rafthttp.conformance.wire.FrameReader;
+import dev.rafthttp.conformance.wire.Frames;
+import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.HttpConnection;
+import dev.rafthttp.conformance.wire.StreamKind;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+
+/**
+ * A well-behaved member at a port of its own, to which the implementation connects. It answers each request, and passes
+ * on the messages that come. One thread per connection.
+ */
+public final class SimulatedMember implements AutoCloseable {
+    /** Every version of etcd accepts this one, and knows which streams it has. */
+    static final String VERSION = "3.4.0";
+
+    private static final String PULL = "/raft/stream/msgapp/";
+    private static final String PULL_MESSAGE = "/raft/stream/message/";
+
+    private final long id;
+    private final long writer;
+    private final String cluster;
+    private final ServerSocket server;
+    private final ExecutorService threads = Executors.newCachedThreadPool(SimulatedMember::daemon);
+    private final BlockingQueue<PulledFeed> askedForMsgApps = new LinkedBlockingQueue<>();
+    private final BlockingQueue<PulledFeed> askedForMessages = new LinkedBlockingQueue<>();
+    private final Consumer<byte[]> arrivals;
+    private final AtomicReference<Optional<String>> nextVersion = new AtomicReference<>(Optional.empty());
+
+    /** Connections that are served, to be closed at the end. */
+    private final ConcurrentLinkedQueue<HttpConnection> connections = new ConcurrentLinkedQueue<>();
+
+    /**
+     * @param id of the member that is played
+     * @param writer the member that writes what comes here
+     * @param arrivals is given each message, empty for a link heartbeat, in the order of each connection. Any thread
+     */
+    SimulatedMember(int port, long id, long writer, long cluster, Consumer<byte[]> arrivals) throws IOException {
+        this.id = id;
+        this.writer = writer;
+        this.arrivals = arrivals;
+        this.cluster = Long.toHexString(cluster);
+        this.server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+        threads.execute(this::accept);
+    }
+
+    private static Thread daemon(Runnable task) {
+        Thread thread = new Thread(task, "played-member");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    private void accept() {
+        while (!server.isClosed()) {
+            try {
+                Socket socket = server.accept();
+                threads.execute(() -> serve(socket));
+            } catch (IOException closed) {
+                return;
+            }
+        }
+    }
+
+    /** Serves a connection until the implementation, or a case that has taken its stream, closes it. */
+    private void serve(Socket socket) {
+        try {
+            HttpConnection connection = new HttpConnection(socket);
+            connections.add(connection);
+            while (respond(connection, connection.readHead())) {
+                // The next request.
+            }
+        } catch (IOException | ArithmeticException | IllegalArgumentException gone) {
+            // The implementation closed the connection, or sent something unreadable. The cases judge whether it may.
+            close(socket);
+        } catch (InterruptedException closing) {
+            close(socket);
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void close(Socket socket) {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot close " + socket, e);
+        }
+    }
+
+    /** Answers one request; false if the connection now belongs to a stream. */
+    private boolean respond(HttpConnection connection, Head request) throws IOException, InterruptedException {
+        String path = request.path();
+        if (request.method().equals("GET")) {
+            if (path.startsWith(PULL) || path.startsWith(PULL_MESSAGE)) {
+                pulled(connection, path.startsWith(PULL) ? StreamKind.MSGAPP : StreamKind.MESSAGE, request);
+                return false;
+            }
+            answerGet(connection, path);
+            return true;
+        }
+        for (StreamKind kind : StreamKind.values()) {
+            if (path.equals(kind.pushPath())) {
+                pushed(connection, kind, request);
+                return false;
+            }
+        }
+        if (request.field("expect").equalsIgnoreCase("100-continue")) {
+            connection.write("HTTP/1.1 100 Continue\r\n\r\n");
+        }
+        posted(path, connection.body(request));
+        connection.write("HTTP/1.1 204 No Content\r\n\r\n");
+        return true;
+    }
+
+    private void posted(String path, InputStream body) throws IOException {
+        if (path.equals("/raft/snapshot")) {
+            DataInputStream in = new DataInputStream(body);
+            byte[] message = in.readNBytes(Math.toIntExact(in.readLong()));
+            in.readAllBytes();
+            arrivals.accept(message);
+        } else {
+            arrivals.accept(body.readAllBytes());
+        }
+    }
+
+    private void answerGet(HttpConnection connection, String path) throws IOException {
+        switch (path) {
+            case "/raft/probing" -> json(connection, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
+            case "/version" ->
+                json(connection, "{\"etcdserver\":\"" + VERSION + "\",\"etcdcluster\":\"" + VERSION + "\"}");
+            default -> connection.write("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+        }
+    }
+
+    private static void json(HttpConnection connection, String body) throws IOException {
+        connection.write("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: "
+                + body.getBytes(StandardCharsets.UTF_8).length + "\r\n\r\n" + body);
+    }
+
+    private String accepted(String version) {
+        return "HTTP/1.1 200 OK\r\nX-Server-Version: " + version + "\r\nX-Etcd-Cluster-ID: " + cluster
+                + "\r\nTransfer-Encoding: chunked\r\n\r\n";
+    }
+
+    private void pulled(HttpConnection connection, StreamKind kind, Head request)
+            throws IOException, InterruptedException {
+        Optional<String> unusual = nextVersion.getAndSet(Optional.empty());
+        connection.write(accepted(unusual.orElse(VERSION)));
+        if (unusual.isPresent()) {
+            // Waits until the implementation closes the connection.
+            connection.readHead();
+        }
+        PulledFeed feed = new PulledFeed(connection, kind, request);
+        asked(kind).add(feed);
+        feed.awaitTaken();
+    }
+
+    /** Reads a stream to its end, and acknowledges each frame, among which are the link heartbeats. */
+    private void pushed(HttpConnection connection, StreamKind kind, Head request) throws IOException {
+        connection.write("HTTP/1.1 100 Continue\r\n\r\n" + accepted(VERSION));
+        FrameReader frames = new FrameReader(connection.body(request), kind, writer, id);
+        long delivered = 0;
+        while (true) {
+            byte[] message = frames.next();
+            arrivals.accept(message);
+            delivered += message.length == 0 ? 0 : 1;
+            connection.writeChunk(Frames.u64(delivered));
+        }
+    }
+
+    private BlockingQueue<PulledFeed> asked(StreamKind kind) {
+        return kind == StreamKind.MSGAPP ? askedForMsgApps : askedForMessages;
+    }
+
+    /** Takes the stream that the implementation has asked for last, or asks for next. */
+    PulledFeed take(StreamKind kind, Duration limit) throws IOException, InterruptedException {
+        long end = System.nanoTime() + limit.toNanos();
+        while (true) {
+            PulledFeed feed = asked(kind).poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+            if (feed == null) {
+                throw new IOException("the implementation did not ask for its " + kind + " stream within " + limit);
+            }
+            if (feed.take()) {
+                return feed;
+            }
+            feed.close();
+        }
+    }
+
+    /** Gives the next stream's response another version. */
+    public void announceNext(String version) {
+        nextVersion.set(Optional.of(version));
+    }
+
+    /** Whether the version has been announced. */
+    public boolean hasAnnounced() {
+        return nextVersion.get().isEmpty();
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+        threads.shutdownNow();
+        for (HttpConnection connection : connections) {
+            connection.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "played member " + Long.toHexString(id) + " at " + server.getLocalSocketAddress();
+    }
+}

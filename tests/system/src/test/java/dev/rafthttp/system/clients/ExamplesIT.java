@@ -1,0 +1,243 @@
+package dev.rafthttp.system.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.GoModules;
+import dev.rafthttp.testkit.Jvm;
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.spi.ToolProvider;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs the programs of examples/ as they are, each beside a sidecar of its own. */
+class ExamplesIT extends SidecarFixture {
+    private static final Path EXAMPLES = Checkout.resolve("examples");
+    private static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    private static final String CLASS_PATH = System.getProperty("java.class.path");
+    private static final String BEATS = "3";
+    /** Compilers start here. */
+    private static final Duration PROGRAM_LIMIT = Duration.ofSeconds(180);
+
+    private static final String RESPONSE = "got MsgHeartbeatResp from b";
+    private static final int REMOVED = 3;
+    private static final int MAX_LINES = 220;
+
+    /** What compilers made. */
+    @TempDir
+    private static Path programs;
+
+    /** The programs, and how to start them. */
+    private enum Example {
+        JAVA {
+            @Override
+            List<String> command(URI node, Optional<String> beats) {
+                String classPath = compiled() + File.pathSeparator + CLASS_PATH;
+                List<String> command = new ArrayList<>(
+                        List.of(ExamplesIT.JAVA, "-XX:TieredStopAtLevel=1", "-cp", classPath, "Node", node.toString()));
+                beats.ifPresent(command::add);
+                return command;
+            }
+
+            @Override
+            String source() {
+                return EXAMPLES.resolve("java/Node.java").toString();
+            }
+
+            /** Compiles it once for all tests. DocumentedCommandsTest starts it from its source. */
+            private Path compiled() {
+                Path classes = programs.resolve("node-in-java");
+                if (!Files.exists(classes)) {
+                    ToolProvider javac = ToolProvider.findFirst("javac").orElseThrow();
+                    StringWriter said = new StringWriter();
+                    PrintWriter out = new PrintWriter(said);
+                    int status = javac.run(out, out, "-cp", CLASS_PATH, "-d", classes.toString(), source());
+                    assertThat(status).as(said::toString).isZero();
+                }
+                return classes;
+            }
+        },
+        PYTHON {
+            @Override
+            List<String> command(URI node, Optional<String> beats) {
+                assumeTrue(isOnPath("python3"), "SKIPPED: there is no python3 on the PATH");
+                List<String> command = new ArrayList<>(List.of("python3", source(), "--node", node.toString()));
+                beats.ifPresent(count -> command.addAll(List.of("--beats", count)));
+                return command;
+            }
+
+            @Override
+            String source() {
+                return EXAMPLES.resolve("python/node.py").toString();
+            }
+        },
+        GO {
+            @Override
+            List<String> command(URI node, Optional<String> beats) throws Exception {
+                List<String> command = new ArrayList<>(List.of(built().toString(), "-node", node.toString()));
+                beats.ifPresent(count -> command.addAll(List.of("-beats", count)));
+                return command;
+            }
+
+            @Override
+            String source() {
+                return EXAMPLES.resolve("go/node.go").toString();
+            }
+
+            /** Once for all tests. */
+            private Path built() throws Exception {
+                Path program = programs.resolve("node-in-go").toAbsolutePath();
+                if (!Files.exists(program)) {
+                    Path log = program.resolveSibling("go.log");
+                    GoModules.assumeUsable("examples/go", log);
+                    GoModules.go("examples/go", log, "build", "-o", program.toString(), ".");
+                }
+                return program;
+            }
+        };
+
+        /** @param beats after how many answers it ends, if so */
+        abstract List<String> command(URI node, Optional<String> beats) throws Exception;
+
+        abstract String source();
+    }
+
+    @BeforeEach
+    void startTheOther() {
+        b(Optional.empty());
+    }
+
+    private Process start(String name, List<String> command) throws IOException {
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(output(name).toFile())
+                .start();
+        running.add(0, () -> process.destroyForcibly().onExit().join());
+        return process;
+    }
+
+    private Path output(String name) {
+        return folder.resolve(name + ".out");
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static boolean isOnPath(String program) {
+        return List.of(System.getenv("PATH").split(File.pathSeparator)).stream()
+                .anyMatch(each -> Files.isExecutable(Path.of(each, program)));
+    }
+
+    /** The sidecar of a, in a process of its own that can be killed, at the same addresses every time. */
+    private ChildProcess sidecar() throws IOException {
+        ChildProcess sidecar = Jvm.rafthttp(
+                        List.of("-Xmx128m"),
+                        List.of(
+                                "sidecar",
+                                "--member-id=a",
+                                "--cluster-id=cafe",
+                                "--peer=a=" + peerA,
+                                "--peer=b=" + peerB,
+                                "--listen-node=" + nodeA,
+                                "--snapshot-dir=" + folder.resolve("snapshots-of-a")))
+                .start(output("sidecar"));
+        running.add(0, sidecar);
+        return sidecar;
+    }
+
+    private long responses(String name) {
+        return read(output(name)).lines().filter(RESPONSE::equals).count();
+    }
+
+    private void awaitResponses(String name, long more) {
+        long before = responses(name);
+        await().atMost(PROGRAM_LIMIT)
+                .untilAsserted(() ->
+                        assertThat(responses(name)).as(() -> read(output(name))).isGreaterThanOrEqualTo(before + more));
+    }
+
+    private void assertEnds(Process program, String name, int status) throws InterruptedException {
+        assertThat(program.waitFor(PROGRAM_LIMIT.toSeconds(), TimeUnit.SECONDS))
+                .as(() -> read(output(name)))
+                .isTrue();
+        assertThat(program.exitValue()).as(() -> read(output(name))).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldBeatAndAnswer(Example example) throws Exception {
+        start("answering", example.command(nodeB, Optional.empty()));
+        a();
+
+        Process beating = start("beating", example.command(nodeA, Optional.of(BEATS)));
+
+        assertEnds(beating, "beating", 0);
+        assertThat(read(output("beating"))).contains(RESPONSE, " heartbeats answered");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldComeBackWhenItsSidecarIsKilledAndStartedAgain(Example example) throws Exception {
+        start("answering", example.command(nodeB, Optional.empty()));
+        ChildProcess killed = sidecar();
+        Process beating = start("beating", example.command(nodeA, Optional.empty()));
+        awaitResponses("beating", 1);
+        // Which run it was must be known before another one can be told from it.
+        await().atMost(PROGRAM_LIMIT)
+                .until(() -> read(output("beating")).lines().anyMatch(line -> line.startsWith("run ")));
+
+        killed.close();
+        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("beat: "));
+        sidecar();
+
+        awaitResponses("beating", 3);
+        assertThat(beating.isAlive()).isTrue();
+        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("the sidecar was started again"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldEndWithAStatusOfItsOwnWhenItsMemberIsRemoved(Example example) throws Exception {
+        start("answering", example.command(nodeB, Optional.empty()));
+        a();
+        Process beating = start("beating", example.command(nodeA, Optional.empty()));
+        awaitResponses("beating", 1);
+
+        assertThat(ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0])
+                        .statusCode())
+                .isEqualTo(204);
+
+        assertEnds(beating, "beating", REMOVED);
+        assertThat(read(output("beating"))).contains("removed: ");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldBeShortEnoughToCopy(Example example) throws Exception {
+        assertThat(Files.readAllLines(Path.of(example.source()))).hasSizeLessThan(MAX_LINES);
+    }
+}

@@ -1,0 +1,191 @@
+package dev.rafthttp.system.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.Checkout;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A store in examples/, on somebody else's Raft library. Its members reach each other through their sidecars alone. */
+@TestInstance(Lifecycle.PER_CLASS)
+abstract class RaftStoreChecks {
+    private static final int MAX_LINES = 400;
+
+    /** The store makes a snapshot after 1,000 entries. */
+    private static final int MORE_THAN_A_LEADER_KEEPS = 1_200;
+
+    private static final int REMOVED = 3;
+
+    /** Shows what the verification of such a node prints. */
+    private static final Path PAGE = Checkout.resolve("docs/verify-node.md");
+
+    private final Path sources;
+    private final String suffix;
+
+    private Path program;
+
+    /** With the logs of the members, which are kept if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    private final List<RaftMember> members = new ArrayList<>();
+
+    /** @param suffix of the source files in the folder */
+    RaftStoreChecks(Path sources, String suffix) {
+        this.sources = sources;
+        this.suffix = suffix;
+    }
+
+    /** Builds the program, or skips the test where that cannot be done. */
+    abstract Path build(Path programs) throws Exception;
+
+    @BeforeAll
+    void buildOnce(@TempDir Path programs) throws Exception {
+        program = build(programs.toAbsolutePath());
+    }
+
+    @AfterEach
+    void close() {
+        members.forEach(RaftMember::close);
+        members.clear();
+    }
+
+    @Test
+    void shouldReplicateThroughSidecarsWhateverHappensToItsMembers() throws Exception {
+        for (String id : List.of("1", "2", "3")) {
+            members.add(new RaftMember(id, folder));
+        }
+        String all = urls();
+        for (RaftMember member : members) {
+            member.startSidecar();
+            member.startNode(program, all);
+        }
+        RaftMember follower = follower();
+        follower.get("PUT", "/kv/proposed", "by a follower");
+        for (RaftMember member : members) {
+            assertThat(member.get("GET", "/kv/proposed", "")).isEqualTo("by a follower");
+        }
+
+        // Asked again until it succeeds: the leader gives up if the follower is busy for an election's time.
+        await("leadership of " + follower).atMost(RaftMember.PATIENCE).until(() -> {
+            follower.get("PUT", "/leader/" + follower.id(), "");
+            return follower.leader().equals(follower.id());
+        });
+
+        catchUpBySnapshot();
+        replaceTheLeadersSidecar();
+        addAndRemoveAMember();
+    }
+
+    @Test
+    void shouldKeepEachRuleForANodeBehindASidecar() throws Exception {
+        for (String id : List.of("1", "2", "3")) {
+            members.add(new RaftMember(id, folder));
+        }
+        RaftMember tried = members.get(0);
+        tried.startVerification(members);
+        tried.startNode(program, urls());
+
+        String report = tried.awaitVerification();
+
+        assertThat(report)
+                .contains(
+                        "right     order", "right     reconnect", "right     peers", "right     removal", ", 0 wrong,");
+        assertThat(Files.readString(PAGE))
+                .contains(
+                        report.lines().filter(line -> line.startsWith("right")).toList());
+        assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
+    }
+
+    private void catchUpBySnapshot() throws IOException {
+        RaftMember away = follower();
+        RaftMember other = other(away);
+        away.killNode();
+        IntStream.range(0, MORE_THAN_A_LEADER_KEEPS)
+                .parallel()
+                .forEach(i -> other.get("PUT", "/kv/key-" + i, "value-" + i));
+        long applied = other.applied();
+
+        away.startNode(program, urls());
+
+        await("the log of " + away).atMost(RaftMember.PATIENCE).until(() -> away.applied() >= applied);
+        assertThat(away.get("GET", "/kv/key-0", "")).isEqualTo("value-0");
+        assertThat(Files.readString(folder.resolve(away.id()).resolve("node.log")))
+                .contains("restored snapshot");
+    }
+
+    private void replaceTheLeadersSidecar() throws IOException {
+        String id = members.get(0).leader();
+        RaftMember leader = members.stream()
+                .filter(each -> each.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+        leader.killSidecar();
+        other(leader).get("PUT", "/kv/without", "the old leader");
+
+        leader.startSidecar();
+
+        assertThat(leader.get("GET", "/kv/without", "")).isEqualTo("the old leader");
+    }
+
+    private void addAndRemoveAMember() throws Exception {
+        RaftMember added = new RaftMember("4", folder);
+        members.get(0).get("PUT", "/members/4", added.peers().toString());
+        members.add(added);
+        added.startSidecar();
+        added.startNode(program, urls(), "--join");
+        assertThat(added.get("GET", "/kv/without", "")).isEqualTo("the old leader");
+
+        members.get(0).get("DELETE", "/members/4", "");
+
+        assertThat(added.awaitEnd()).isEqualTo(REMOVED);
+        assertThat(members.get(0).get("GET", "/kv/without", "")).isEqualTo("the old leader");
+    }
+
+    private String urls() {
+        return members.stream()
+                .map(member -> member.id() + "=" + member.peers())
+                .collect(Collectors.joining(","));
+    }
+
+    private RaftMember other(RaftMember member) {
+        return members.stream().filter(each -> each != member).findFirst().orElseThrow();
+    }
+
+    private RaftMember follower() {
+        String leader = await("a leader")
+                .atMost(RaftMember.PATIENCE)
+                .until(() -> members.get(0).leader(), id -> !id.equals("0"));
+        return members.stream()
+                .filter(member -> !member.id().equals(leader))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void shouldBeShortEnoughToRead() throws IOException {
+        long lines = 0;
+        try (Stream<Path> files = Files.list(sources)) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(suffix)).toList()) {
+                lines += Files.readAllLines(file).size();
+            }
+        }
+
+        assertThat(lines).isBetween(1L, MAX_LINES - 1L);
+    }
+}

@@ -1,0 +1,125 @@
+package dev.rafthttp.system.clients;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The client for Rust passes its own tests, one of them with two real sidecars. */
+class RustClientIT {
+    private static final String CRATE = "clients/rust";
+
+    private final URI node = URI.create("https://" + FreeUrls.next().getAuthority());
+    private final List<String> peers = List.of("--peer=1=" + FreeUrls.next(), "--peer=2=" + FreeUrls.next());
+
+    /** With the logs of the sidecars, which are kept if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    private final List<ChildProcess> sidecars = new ArrayList<>();
+
+    @AfterEach
+    void close() {
+        sidecars.forEach(ChildProcess::close);
+    }
+
+    @Test
+    void shouldPassItsTests() throws Exception {
+        Path log = folder.resolve("log");
+        RustCrates.assumeUsable(CRATE, log);
+        PeerTls tls = new TestCa("ca").mutual(folder, "node", "127.0.0.1");
+        Path token = Files.writeString(folder.resolve("token"), "secret\n");
+        Path socket = folder.resolve("socket").toAbsolutePath();
+
+        start(
+                "1",
+                "--listen-node=" + node,
+                "--node-cert-file=" + tls.certFile(),
+                "--node-key-file=" + tls.keyFile(),
+                "--node-token-file=" + token);
+        start("2", "--listen-node=unix:" + socket);
+        HttpClient client = HttpClient.newBuilder()
+                .sslContext(TlsMaterial.load(tls).newContext())
+                .build();
+        await("streams between the sidecars whose logs are in " + folder)
+                .atMost(RaftMember.PATIENCE)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> lanes(client)
+                                .filter(lane -> lane.get("attached").getAsBoolean())
+                                .count()
+                        == 2);
+
+        RustCrates.cargo(
+                CRATE,
+                log,
+                Map.of(
+                        "CARGO_TARGET_DIR",
+                                folder.resolve("target").toAbsolutePath().toString(),
+                        "SIDECAR_1", node.toString(),
+                        "SIDECAR_2", "unix:" + socket,
+                        "TOKEN_FILE", token.toString(),
+                        "CA_FILE", tls.trustedCaFile().orElseThrow().toString()),
+                "test",
+                "--",
+                "--include-ignored");
+
+        await("messages on every lane")
+                .atMost(RaftMember.PATIENCE)
+                .until(() ->
+                        lanes(client).allMatch(lane -> lane.get("delivered").getAsLong() > 0));
+    }
+
+    private void start(String member, String... more) throws IOException {
+        Path own = Files.createDirectory(folder.resolve(member));
+        List<String> options = Stream.of(
+                        Stream.of(
+                                "sidecar",
+                                "--member-id=" + member,
+                                "--cluster-id=1",
+                                "--snapshot-dir=" + own.resolve("snapshots"),
+                                "--state-dir=" + own.resolve("state")),
+                        peers.stream(),
+                        Stream.of(more))
+                .flatMap(each -> each)
+                .toList();
+        sidecars.add(Jvm.rafthttp(List.of("-Xmx128m"), options).start(own.resolve("sidecar.log")));
+    }
+
+    /** All lanes from member 1 to member 2. */
+    private Stream<JsonObject> lanes(HttpClient client) throws IOException, InterruptedException {
+        HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
+                .header("Authorization", "Bearer secret")
+                .build();
+        JsonObject peer = JsonParser.parseString(
+                        client.send(status, BodyHandlers.ofString()).body())
+                .getAsJsonObject()
+                .getAsJsonArray("peers")
+                .get(0)
+                .getAsJsonObject();
+        return peer.getAsJsonObject("lanes").entrySet().stream()
+                .map(Map.Entry::getValue)
+                .map(JsonElement::getAsJsonObject);
+    }
+}

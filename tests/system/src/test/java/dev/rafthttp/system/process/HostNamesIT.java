@@ -1,0 +1,70 @@
+package dev.rafthttp.system.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Jvm;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members whose hosts have names that etcd takes and RFC 2396 forbids; a file of hosts says where they are. */
+class HostNamesIT extends SidecarFixture {
+    private ChildProcess start(String id, URI node, String dialect, String... peers) throws IOException {
+        Path hosts = Files.writeString(
+                folder.resolve("hosts"), "127.0.0.1 localhost\n127.0.0.1 galera_etcd\n127.0.0.1 node.1\n");
+        ChildProcess sidecar = Jvm.rafthttp(
+                        List.of("-Xmx128m", "-Djdk.net.hosts.file=" + hosts),
+                        List.of(
+                                "sidecar",
+                                "--member-id=" + id,
+                                "--cluster-id=cafe",
+                                "--peer=" + peers[0],
+                                "--peer=" + peers[1],
+                                "--peer-dialect=" + dialect,
+                                "--server-version=3.4.23",
+                                "--listen-node=" + node,
+                                "--snapshot-dir=" + folder.resolve("snapshots-" + id),
+                                "--state-dir=" + folder.resolve("state-" + id)))
+                .start(folder.resolve(id + ".log"));
+        running.add(sidecar);
+        return sidecar;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"push", "etcd"})
+    void shouldCarryMessagesBetweenHostsThatEtcdTakes(String dialect) throws Exception {
+        String a = "a=http://galera_etcd:" + peerA.getPort();
+        String b = "b=http://node.1:" + peerB.getPort();
+        ChildProcess first = start("a", nodeA, dialect, a, b);
+        ChildProcess second = start("b", nodeB, dialect, a, b);
+        first.awaitHealthy(nodeA);
+        second.awaitHealthy(nodeB);
+        awaitStreams();
+        // On a busy machine, b gives up a stream for which it waits longer than a second.
+        postUntilReceived(frames(1, 1));
+
+        assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);
+
+        DataInputStream received = read();
+        Message message = next(received);
+        while (message.equals(Sidecars.message(1))) {
+            message = next(received);
+        }
+        assertThat(message).isEqualTo(Sidecars.message(2));
+        for (long index = 3; index <= 100; index++) {
+            assertThat(next(received)).isEqualTo(Sidecars.message(index));
+        }
+        assertThat(get(peerA.resolve("/version")).body())
+                .isEqualTo("{\"etcdserver\":\"3.4.23\",\"etcdcluster\":\"3.0.0\",\"storage\":\"unknown\"}");
+        assertThat(get(nodeA.resolve("/v1/peers")).body()).contains("http://node.1:" + peerB.getPort());
+    }
+}
