@@ -6,14 +6,15 @@ import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Catches and logs everything that a relay's coupler throws. If the coupler throws while it decides about a stream, the
- * stream is refused. Only what {@link #dialsByItself}, {@link #announcedVersion} and {@link #whenReadable} throw is
- * passed on: then the peer is not added, or the stream fails. Any thread.
+ * stream is refused. Only what {@link #dialsByItself} and {@link #announcedVersion} throw is passed on: then the peer
+ * is not added, or the stream is not opened. Any thread.
  */
 public final class GuardedCoupler implements StreamCoupler {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedCoupler.class);
@@ -32,12 +33,13 @@ public final class GuardedCoupler implements StreamCoupler {
         try {
             event.run();
         } catch (RuntimeException | Error e) {
-            LOG.error(
-                    "the coupler failed to follow the {} stream of peer {}, which may stay closed",
-                    type.label(),
-                    peer,
-                    e);
+            failed(peer, type, e);
         }
+    }
+
+    private static void failed(MemberId peer, StreamType type, Throwable e) {
+        LOG.error(
+                "the coupler failed to follow the {} stream of peer {}, which may stay closed", type.label(), peer, e);
     }
 
     @Override
@@ -76,7 +78,14 @@ public final class GuardedCoupler implements StreamCoupler {
 
     @Override
     public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
-        return coupler.whenReadable(peer, type);
+        CompletableFuture<Void> readable = new CompletableFuture<>();
+        try {
+            coupler.whenReadable(peer, type).thenAccept(readable::complete);
+        } catch (RuntimeException | Error e) {
+            failed(peer, type, e);
+            readable.complete(null);
+        }
+        return readable;
     }
 
     @Override
