@@ -86,7 +86,9 @@
     <!-- A JUnit tag expression that selects integration tests. Those with a tag belong to a part of .ci/run full. -->
     <it.tags>none()</it.tags>
     <skipTests>false</skipTests>
+    <!-- -DskipUnitTests skips what mvn verify has run already. The test rigs, which that does not build, ignore it. -->
     <skipUnitTests>${skipTests}</skipUnitTests>
+    <surefire.skip>${skipUnitTests}</surefire.skip>
   </properties>
 
   <dependencyManagement>
@@ -555,7 +557,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.0</version>
         <configuration>
-          <skipTests>${skipUnitTests}</skipTests>
+          <skipTests>${surefire.skip}</skipTests>
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <!-- The fork number gives each test JVM its own range of ports. -->
           <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
@@ -674,7 +676,7 @@
     </profile>
     <profile>
       <!-- Error Prone and NullAway, on JDK 21 or later. Their warnings are errors as javac's are. -->
-      <id>second-jdk</id>
+      <id>error-prone</id>
       <properties>
         <!-- Off: OperatorPrecedence, UnnecessaryParentheses and UnnecessaryLambda are matters of taste; EnumOrdinal, since
              counters by enum are arrays; FutureReturnValueIgnored, since the last stage of a chain returns a future
@@ -694,13 +696,15 @@
         </nullaway.options>
       </properties>
       <build>
+        <!-- Apart from the usual classes, so that each build compiles all that has changed since its own last run. -->
+        <directory>${project.basedir}/target/error-prone</directory>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
             <executions>
               <execution>
-                <id>second-jdk</id>
+                <id>error-prone</id>
                 <goals>
                   <goal>enforce</goal>
                 </goals>
@@ -708,7 +712,7 @@
                   <rules>
                     <requireJavaVersion>
                       <version>[21,)</version>
-                      <message>-Psecond-jdk needs JDK 21 or later, as Error Prone does; JAVA_HOME chooses it.</message>
+                      <message>-Perror-prone needs JDK 21 or later, as Error Prone does; JAVA_HOME chooses it.</message>
                     </requireJavaVersion>
                   </rules>
                 </configuration>
@@ -742,7 +746,7 @@
                     <arg>--should-stop=ifError=FLOW</arg>
                     <!-- JDK 21 keeps the type annotations of class files, which JSpecify's are, only if told to. -->
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.* ${errorprone.checks} ${nullaway.options}</arg>
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* ${errorprone.checks} ${nullaway.options}</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -756,7 +760,7 @@
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                     <!-- In tests only what is surely wrong: its warnings there are about style, and a null there fails the
                          test, as it should. -->
-                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated-(test-)?sources/.* ${errorprone.checks} -Xep:NullAway:OFF</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/generated-(test-)?sources/.* ${errorprone.checks} -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
