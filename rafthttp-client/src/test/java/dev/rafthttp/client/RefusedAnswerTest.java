@@ -63,7 +63,7 @@ class RefusedAnswerTest {
             Arguments.of(Asked.POST, 503, "", PeerUnreachableException.class, false));
 
     @ParameterizedTest
-    @FieldSource("ANSWERS")
+    @FieldSource("RESPONSES")
     void shouldReadAResponseAsItsCauseWhenItIsNoSuccess(
             Asked asked, int status, String body, Class<? extends RaftTransportException> cause, boolean permanent) {
         RaftTransportException refusal = RefusedAnswer.of(asked, PEER, URL, status, body, "");

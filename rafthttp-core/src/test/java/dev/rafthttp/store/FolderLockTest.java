@@ -3,6 +3,7 @@ package dev.rafthttp.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -51,11 +52,8 @@ class FolderLockTest {
         FolderLock.take(made, "the sidecar of member b").close();
     }
 
-    private Process holder() throws IOException {
-        return new ProcessBuilder(Jvm.main(List.of(), Holder.class, List.of(folder.toString()))
-                        .words())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+    private ChildProcess holder() {
+        return Jvm.main(List.of(), Holder.class, List.of(folder.toString())).startPiped();
     }
 
     @Test
@@ -64,11 +62,9 @@ class FolderLockTest {
         closed.close();
         assertThat(closed).hasToString(folder.toRealPath() + " (released)");
 
-        Process holder = holder();
-        try (BufferedReader out = holder.inputReader()) {
+        try (ChildProcess holder = holder();
+                BufferedReader out = holder.process().inputReader()) {
             assertThat(out.readLine()).endsWith(" (locked)");
-        } finally {
-            holder.destroyForcibly().onExit().join();
         }
     }
 
@@ -121,15 +117,13 @@ class FolderLockTest {
 
     @Test
     void shouldNameTheFolderAndTheHolderWhenAnotherProcessHasIt() throws IOException {
-        Process holder = holder();
-        try (BufferedReader out = holder.inputReader()) {
+        try (ChildProcess holder = holder();
+                BufferedReader out = holder.process().inputReader()) {
             assertThat(out.readLine()).endsWith(" (locked)");
 
             assertThatExceptionOfType(FolderInUseException.class)
                     .isThrownBy(() -> FolderLock.take(folder, "the next"))
                     .withMessage(folder.toRealPath() + " is in use by the holder, process " + holder.pid());
-        } finally {
-            holder.destroyForcibly().onExit().join();
         }
         // Its process was killed.
         FolderLock.take(folder, "the next").close();

@@ -10,14 +10,13 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -58,33 +57,20 @@ class DeadPeerIT {
 
     @Test
     void shouldReportUnreachableAndRecoverWhenAProcessIsPaused() throws IOException, InterruptedException {
-        Process peer = new ProcessBuilder(
-                        Jvm.main(List.of(), PausedProcess.class, List.of()).words())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try (BufferedReader out =
-                        new BufferedReader(new InputStreamReader(peer.getInputStream(), StandardCharsets.UTF_8));
+        try (ChildProcess peer =
+                        Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped();
+                BufferedReader out = peer.process().inputReader();
                 TestMember sender = new TestMember(1, (lane, message) -> {})) {
             URI url = URI.create(out.readLine());
             sender.transport().addPeer(PEER, List.of(url));
             awaitAttached(sender);
             sender.unreachableAtNanos.clear();
             long start = System.nanoTime();
-            signal(peer, "STOP");
+            peer.suspend();
             expectUnreachable(sender, start, "a paused process");
-            signal(peer, "CONT");
+            peer.resume();
             awaitAttached(sender);
-        } finally {
-            peer.destroyForcibly().waitFor();
         }
-    }
-
-    private static void signal(Process process, String name) throws IOException, InterruptedException {
-        int status = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
-                .inheritIO()
-                .start()
-                .waitFor();
-        assertThat(status).as("kill -" + name).isZero();
     }
 
     private static void awaitAttached(TestMember sender) {

@@ -13,8 +13,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.transport.JettyRaftTransport;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,22 +27,10 @@ class LargeSnapshotIT {
     void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat() throws Exception {
         // Beside the heap the limit holds for what Jetty's pools have outside of it.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
-        Process process = new ProcessBuilder(
-                        Jvm.main(limits, SmallHeap.class, List.of()).words())
-                .redirectErrorStream(true)
-                .start();
-        String output = read(process);
+        String output = Jvm.main(limits, SmallHeap.class, List.of()).check();
 
-        assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
         assertThat(output)
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
-        assertThat(process.exitValue()).isZero();
-    }
-
-    private static String read(Process process) throws IOException {
-        try (var in = process.getInputStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 
     /** Both members in a JVM whose heap holds an eighth of the database. */

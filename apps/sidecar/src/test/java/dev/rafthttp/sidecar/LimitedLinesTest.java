@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The log lines about errors of the node are limited in number, and name the right thread. */
 class LimitedLinesTest extends SidecarFixture {
-    private final CapturedLines node = new CapturedLines("dev.rafthttp.sidecar");
+    private final LogLines node = LogLines.named("dev.rafthttp");
 
     @AfterEach
     void detach() {
@@ -31,7 +32,7 @@ class LimitedLinesTest extends SidecarFixture {
         ask("POST", nodeA.resolve("/v1/messages"), "application/octet-stream", new byte[] {0});
         ask("POST", nodeA.resolve("/v1/messages"), "text/plain", body);
 
-        assertThat(node.lines())
+        assertThat(node.texts())
                 .filteredOn(line -> line.contains("is refused with"))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("PUT /v1/peers/c", "415"),
@@ -48,7 +49,7 @@ class LimitedLinesTest extends SidecarFixture {
         post(Sidecars.frame(Sidecars.message(1).toBuilder().setTo(0x98).build()));
         post(Sidecars.frame(Sidecars.message(1).toBuilder().setFrom(0x99).build()));
 
-        assertThat(node.lines())
+        assertThat(node.texts())
                 .filteredOn(line -> line.contains("dropped MsgAppResp of the node"))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("unknown_peer"),
@@ -60,8 +61,9 @@ class LimitedLinesTest extends SidecarFixture {
         b(Optional.of(Sidecars.freeUrl()));
 
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(node.threadsOf("the node does not take messages"))
+                .untilAsserted(() -> assertThat(node.all())
+                        .filteredOn(line -> line.getFormattedMessage().contains("the node does not take messages"))
                         .isNotEmpty()
-                        .allMatch(thread -> thread.matches("callback-\\d+")));
+                        .allMatch(line -> line.getThreadName().matches("callback-\\d+")));
     }
 }

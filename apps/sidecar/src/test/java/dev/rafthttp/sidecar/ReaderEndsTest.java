@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,7 +19,7 @@ class ReaderEndsTest extends SidecarFixture {
             "GET /v1/messages HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private final CapturedLines jetty = new CapturedLines("org.eclipse.jetty");
-    private final CapturedLines node = new CapturedLines("dev.rafthttp.sidecar");
+    private final LogLines node = LogLines.named("dev.rafthttp.sidecar");
 
     @AfterEach
     void detach() {
@@ -35,7 +36,7 @@ class ReaderEndsTest extends SidecarFixture {
 
     private void awaitEnds(long readers) {
         await().atMost(PATIENCE)
-                .until(() -> node.lines().stream()
+                .until(() -> node.texts().stream()
                                 .filter(line -> line.contains("reader at "))
                                 .filter(line -> line.endsWith(" ended") || line.endsWith(" went away"))
                                 .count()
@@ -54,7 +55,7 @@ class ReaderEndsTest extends SidecarFixture {
             awaitEnds(2L * round);
         }
 
-        assertThat(node.lines()).noneMatch(line -> line.contains("null"));
+        assertThat(node.texts()).noneMatch(line -> line.contains("null"));
         assertThat(jetty.lines()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
     }
 
@@ -68,7 +69,7 @@ class ReaderEndsTest extends SidecarFixture {
         reader.close();
 
         awaitEnds(1);
-        assertThat(node.lines()).anyMatch(line -> line.contains("reader at " + address + " "));
+        assertThat(node.texts()).anyMatch(line -> line.contains("reader at " + address + " "));
     }
 
     /** Whose connection is the server's to close, when the client does not. */

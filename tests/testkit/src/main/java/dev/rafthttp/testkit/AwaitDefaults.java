@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Lets every test look at once for what it waits for, and again after 10 ms; Awaitility's own are 100 ms, a third of the time
- * of all tests together. The pauses grow during a long wait, because each look takes the cores from what is awaited. Found by JUnit by itself, in every module with these fixtures.
+ * of all tests together. The pauses grow during a long wait, because each look takes the cores from what is awaited. Found by JUnit by itself, in every module with the testkit.
  */
 public final class AwaitDefaults implements BeforeAllCallback {
     private static final long FIRST_PAUSE_MILLIS = 10;

@@ -92,6 +92,12 @@ public final class Command {
         return this;
     }
 
+    /** Empties the environment. Call it before {@link #env}. */
+    public Command withoutInheritedEnv() {
+        builder.environment().clear();
+        return this;
+    }
+
     /** Removes a variable from the environment. */
     public Command withoutEnv(String name) {
         builder.environment().remove(name);

@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** What one class logs, from INFO up, until closed; it is kept from the console meanwhile. */
+/** Captures what a logger and those below it log, from INFO up, until it is closed. */
 public final class LogLines implements AutoCloseable {
     private final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
     private final Logger logger;
@@ -17,6 +17,8 @@ public final class LogLines implements AutoCloseable {
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
+            // Keeps the name of the thread that logs.
+            event.prepareForDeferredProcessing();
             events.add(event);
         }
     };
@@ -35,7 +37,7 @@ public final class LogLines implements AutoCloseable {
         return new LogLines(source.getName());
     }
 
-    /** Listens to the logger of a class that a test cannot see. */
+    /** Listens to the loggers of a package, or to that of a class that a test cannot see. */
     public static LogLines named(String source) {
         return new LogLines(source);
     }

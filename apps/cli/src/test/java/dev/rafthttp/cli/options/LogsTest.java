@@ -9,6 +9,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -71,15 +72,14 @@ class LogsTest {
                     }
                 }
                 """);
-        String withoutTests = Jvm.classPathWithoutTests();
-        String java = ProcessHandle.current().info().command().orElseThrow();
 
-        Process process =
-                new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-cp", withoutTests, program.toString()).start();
+        Command.Result result = Command.of(
+                        Jvm.JAVA, "-XX:TieredStopAtLevel=1", "-cp", Jvm.classPathWithoutTests(), program)
+                .run();
 
-        assertThat(process.errorReader().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
-        assertThat(process.inputReader().lines()).isEmpty();
-        assertThat(process.waitFor()).isZero();
+        assertThat(result.stderr().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
+        assertThat(result.stdout()).isEmpty();
+        assertThat(result.status()).isZero();
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.testkit.GoModules;
+import dev.rafthttp.testkit.Toolchains;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,10 +61,8 @@ final class FaultyGoNode {
 
     private FaultyGoNode() {}
 
-    /** Builds the program in a folder, or skips the test where that cannot be done. */
+    /** Builds the program in a folder. */
     static Path build(Path folder) throws IOException, InterruptedException {
-        Path log = folder.resolve("go.log");
-        GoModules.assumeUsable(MODULE, log);
         JsonObject replace = new JsonObject();
         replace.addProperty(
                 CLIENT.resolve("choice.go").toString(),
@@ -82,13 +80,13 @@ final class FaultyGoNode {
         JsonObject overlay = new JsonObject();
         overlay.add("Replace", replace);
         Path program = folder.resolve("faulty-go-raft");
-        GoModules.go(
-                MODULE,
-                log,
-                "build",
-                "-overlay=" + Files.writeString(folder.resolve("overlay.json"), overlay.toString()),
-                "-o=" + program,
-                ".");
+        Toolchains.go(
+                        MODULE,
+                        "build",
+                        "-overlay=" + Files.writeString(folder.resolve("overlay.json"), overlay.toString()),
+                        "-o=" + program,
+                        ".")
+                .check();
         return program;
     }
 }

@@ -7,13 +7,14 @@ import dev.rafthttp.cli.sidecar.SidecarChecks;
 import dev.rafthttp.cli.sidecar.SidecarFlags;
 import dev.rafthttp.cli.verify.Verdict.Kind;
 import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +22,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Each rule tells the one node that breaks it from all others. */
+@Tag("nodes")
 class RuleIT {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
     private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(3);
@@ -72,32 +75,27 @@ class RuleIT {
         Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
         try (NodeFixture stage = new NodeFixture(options, PATIENCE, ENTRIES)) {
             stage.start();
-            Process node = start(program, broken, urls);
-            try {
+            ChildProcess node = start(program, broken, urls);
+            try (node) {
                 assertThat(stage.raft().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
                 for (Rule rule : Rule.values()) {
                     verdicts.put(rule, rule.tryOn(stage));
                 }
-            } finally {
-                node.destroyForcibly().onExit().join();
             }
         }
         return verdicts;
     }
 
-    private Process start(Path program, Rule broken, List<URI> urls) throws IOException {
+    private ChildProcess start(Path program, Rule broken, List<URI> urls) throws IOException {
         Path own = Files.createDirectory(folder.resolve("node-" + broken));
-        List<String> command = new ArrayList<>(List.of(
-                program.toString(),
-                "--id=1",
-                "--node=" + urls.get(3),
-                "--members=1=" + urls.get(0) + ",2=" + urls.get(1) + ",3=" + urls.get(2),
-                "--data=" + own.resolve("data"),
-                "--listen=" + urls.get(4).getAuthority()));
-        ProcessBuilder node = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(own.resolve("log").toFile());
-        node.environment().put("FAULT", broken.toString());
-        return node.start();
+        return Command.of(
+                        program,
+                        "--id=1",
+                        "--node=" + urls.get(3),
+                        "--members=1=" + urls.get(0) + ",2=" + urls.get(1) + ",3=" + urls.get(2),
+                        "--data=" + own.resolve("data"),
+                        "--listen=" + urls.get(4).getAuthority())
+                .env("FAULT", broken)
+                .start(own.resolve("log"));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
+import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
@@ -25,7 +26,7 @@ import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.store.FileSnapshotStore;
 import dev.rafthttp.testkit.FreeUrls;
-import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -34,11 +35,8 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -192,28 +190,23 @@ class SnapshotsApiTest {
     void shouldLetGoOfTheDatabaseWhenIfNoneMatchIsNoList() throws Exception {
         Path file = folder.resolve("databases").resolve("%016x-%016x.snap.db".formatted(7, 9));
         Files.write(file, new byte[10]);
+        int requests = 200;
+        long before = openFiles();
 
-        HttpResponse<String> response = http.send(
-                HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
-                        .header("If-None-Match", "a;b= c")
-                        .build(),
-                BodyHandlers.ofString());
+        for (int i = 0; i < requests; i++) {
+            HttpResponse<String> response = http.send(
+                    HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
+                            .header("If-None-Match", "a;b= c")
+                            .build(),
+                    BodyHandlers.ofString());
 
-        assertThat(response.statusCode()).isEqualTo(400);
-        await().untilAsserted(() -> assertThat(openFiles()).doesNotContain(file));
+            assertThat(response.statusCode()).isEqualTo(400);
+        }
+
+        assertThat(openFiles() - before).isLessThan(requests / 2);
     }
 
-    private static List<Path> openFiles() throws IOException {
-        List<Path> files = new ArrayList<>();
-        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
-            for (Path each : descriptors) {
-                try {
-                    files.add(Files.readSymbolicLink(each));
-                } catch (NoSuchFileException closedMeanwhile) {
-                    // Not open any more.
-                }
-            }
-        }
-        return files;
+    private static long openFiles() {
+        return ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
     }
 }

@@ -15,11 +15,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The node keeps the rules for a node behind a sidecar. */
+@Tag("nodes")
 class NodeRulesIT {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 

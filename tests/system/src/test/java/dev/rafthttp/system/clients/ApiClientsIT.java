@@ -1,72 +1,54 @@
 package dev.rafthttp.system.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Toolchains;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Holds docs/sidecar-api.yaml to what other people's programs make of it: schemathesis, which asks the server for all
- * that the document allows and forbids, and two clients that generators write. {@code .ci/api-tools} installs them.
+ * that the document allows and forbids, and two clients that generators write.
  */
+@Tag("api-clients")
 class ApiClientsIT extends SidecarFixture {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
-    private static final Path CLIENTS = Path.of("src", "test", "api-clients").toAbsolutePath();
-    private static final Path OUTPUT = Path.of("target", "api-clients").toAbsolutePath();
+    private static final Path CLIENTS = Checkout.resolve("tests/system/src/test/api-clients");
     private static final String SEED = "20261130";
     private static final String REQUESTS_PER_OPERATION = "25";
 
-    /**
-     * After this time a program counts as stuck. On a machine with a load of 70, schemathesis needed more than four
-     * minutes.
-     */
-    private static final long MAX_SECONDS = 1_800;
-
-    private final Path tools = Path.of(Optional.ofNullable(System.getenv("RAFTHTTP_API_TOOLS"))
-            .orElse(Path.of(System.getProperty("user.home"), ".cache", "rafthttp", "api-tools")
-                    .toString()));
+    private final Path tools = Toolchains.CACHE.resolve("api-tools");
 
     @BeforeEach
     void startSidecars() throws Exception {
-        assumeTrue(
-                Files.isRegularFile(tools.resolve("installed")),
-                "SKIPPED: " + tools + " does not hold the tools; .ci/api-tools installs them");
-        Files.createDirectories(OUTPUT);
+        assertThat(tools).as("the tools that .ci/install api-clients installs").isDirectory();
         a();
         b(Optional.empty());
         awaitStreams();
     }
 
-    /** Runs a program to its end, which must be a good one; its output stays in a file of target/. */
-    private void run(Path directory, String name, Map<String, String> environment, List<String> command)
-            throws Exception {
-        Path log = OUTPUT.resolve(name + ".log");
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(directory.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile());
-        builder.environment().putAll(environment);
-        Process process = builder.start();
-        running.add(0, process::destroyForcibly);
-        boolean ended = process.waitFor(MAX_SECONDS, TimeUnit.SECONDS);
-        assertThat(ended ? process.exitValue() : -1)
-                .as("%s: %s", command, Files.readString(log))
-                .isZero();
+    private static void run(Path directory, Map<String, String> environment, List<String> command) {
+        Command.of(command)
+                .in(directory)
+                .env(environment)
+                .timeout(Duration.ofMinutes(8))
+                .check();
     }
 
     private String tool(String path) {
@@ -102,7 +84,6 @@ class ApiClientsIT extends SidecarFixture {
 
         run(
                 folder,
-                "schemathesis",
                 Map.of("SCHEMATHESIS_HOOKS", "hooks", "PYTHONPATH", CLIENTS.toString(), "PYTHONDONTWRITEBYTECODE", "1"),
                 List.of(
                         tool("python/bin/schemathesis"),
@@ -136,7 +117,6 @@ class ApiClientsIT extends SidecarFixture {
         Path generated = Files.createDirectories(folder.resolve("python"));
         run(
                 generated,
-                "openapi-python-client",
                 Map.of("PATH", tool("python/bin") + ":" + System.getenv("PATH")),
                 List.of(
                         tool("python/bin/openapi-python-client"),
@@ -148,7 +128,6 @@ class ApiClientsIT extends SidecarFixture {
 
         run(
                 generated,
-                "client-python",
                 Map.of("PYTHONPATH", generated.toString(), "PYTHONDONTWRITEBYTECODE", "1"),
                 List.of(tool("python/bin/python"), client("client.py"), nodeA.toString(), nodeB.toString()));
 
@@ -163,14 +142,9 @@ class ApiClientsIT extends SidecarFixture {
         Files.writeString(generated.resolve("package.json"), "{\"type\": \"module\"}");
         Files.copy(CLIENTS.resolve("types.js"), generated.resolve("types.js"));
         Files.copy(CLIENTS.resolve("client.ts"), generated.resolve("client.ts"));
+        run(generated, Map.of(), List.of("node", "types.js", DOCUMENT.toString(), "node-side.ts"));
         run(
                 generated,
-                "openapi-typescript",
-                Map.of(),
-                List.of("node", "types.js", DOCUMENT.toString(), "node-side.ts"));
-        run(
-                generated,
-                "tsc",
                 Map.of(),
                 List.of(
                         "node",
@@ -188,7 +162,7 @@ class ApiClientsIT extends SidecarFixture {
                         "node",
                         "client.ts"));
 
-        run(generated, "client-typescript", Map.of(), List.of("node", "client.js", nodeA.toString(), nodeB.toString()));
+        run(generated, Map.of(), List.of("node", "client.js", nodeA.toString(), nodeB.toString()));
 
         assertMessagesOfAClientCame(reader);
     }

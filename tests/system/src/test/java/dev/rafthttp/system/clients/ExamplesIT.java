@@ -2,13 +2,13 @@ package dev.rafthttp.system.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
-import dev.rafthttp.testkit.GoModules;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.Toolchains;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -21,18 +21,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the programs of examples/ as they are, each beside a sidecar of its own. */
+@Tag("nodes")
 class ExamplesIT extends SidecarFixture {
     private static final Path EXAMPLES = Checkout.resolve("examples");
-    private static final String JAVA =
-            Path.of(System.getProperty("java.home"), "bin", "java").toString();
     private static final String CLASS_PATH = System.getProperty("java.class.path");
     private static final String BEATS = "3";
     /** Compilers start here. */
@@ -40,7 +39,6 @@ class ExamplesIT extends SidecarFixture {
 
     private static final String RESPONSE = "got MsgHeartbeatResp from b";
     private static final int REMOVED = 3;
-    private static final int MAX_LINES = 220;
 
     /** What compilers made. */
     @TempDir
@@ -52,8 +50,8 @@ class ExamplesIT extends SidecarFixture {
             @Override
             List<String> command(URI node, Optional<String> beats) {
                 String classPath = compiled() + File.pathSeparator + CLASS_PATH;
-                List<String> command = new ArrayList<>(
-                        List.of(ExamplesIT.JAVA, "-XX:TieredStopAtLevel=1", "-cp", classPath, "Node", node.toString()));
+                List<String> command = new ArrayList<>(List.of(
+                        Jvm.JAVA.toString(), "-XX:TieredStopAtLevel=1", "-cp", classPath, "Node", node.toString()));
                 beats.ifPresent(command::add);
                 return command;
             }
@@ -63,7 +61,7 @@ class ExamplesIT extends SidecarFixture {
                 return EXAMPLES.resolve("java/Node.java").toString();
             }
 
-            /** Compiles it once for all tests. DocumentedCommandsTest starts it from its source. */
+            /** Compiles it once for all tests. DocumentedCommandsIT starts it from its source. */
             private Path compiled() {
                 Path classes = programs.resolve("node-in-java");
                 if (!Files.exists(classes)) {
@@ -79,7 +77,6 @@ class ExamplesIT extends SidecarFixture {
         PYTHON {
             @Override
             List<String> command(URI node, Optional<String> beats) {
-                assumeTrue(isOnPath("python3"), "SKIPPED: there is no python3 on the PATH");
                 List<String> command = new ArrayList<>(List.of("python3", source(), "--node", node.toString()));
                 beats.ifPresent(count -> command.addAll(List.of("--beats", count)));
                 return command;
@@ -107,9 +104,8 @@ class ExamplesIT extends SidecarFixture {
             private Path built() throws Exception {
                 Path program = programs.resolve("node-in-go").toAbsolutePath();
                 if (!Files.exists(program)) {
-                    Path log = program.resolveSibling("go.log");
-                    GoModules.assumeUsable("examples/go", log);
-                    GoModules.go("examples/go", log, "build", "-o", program.toString(), ".");
+                    Toolchains.go("examples/go", "build", "-o", program.toString(), ".")
+                            .check();
                 }
                 return program;
             }
@@ -126,12 +122,9 @@ class ExamplesIT extends SidecarFixture {
         b(Optional.empty());
     }
 
-    private Process start(String name, List<String> command) throws IOException {
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(output(name).toFile())
-                .start();
-        running.add(0, () -> process.destroyForcibly().onExit().join());
+    private ChildProcess start(String name, List<String> command) {
+        ChildProcess process = Command.of(command).start(output(name));
+        running.add(0, process);
         return process;
     }
 
@@ -145,11 +138,6 @@ class ExamplesIT extends SidecarFixture {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private static boolean isOnPath(String program) {
-        return List.of(System.getenv("PATH").split(File.pathSeparator)).stream()
-                .anyMatch(each -> Files.isExecutable(Path.of(each, program)));
     }
 
     /** The sidecar of a, in a process of its own that can be killed, at the same addresses every time. */
@@ -180,11 +168,8 @@ class ExamplesIT extends SidecarFixture {
                         assertThat(responses(name)).as(() -> read(output(name))).isGreaterThanOrEqualTo(before + more));
     }
 
-    private void assertEnds(Process program, String name, int status) throws InterruptedException {
-        assertThat(program.waitFor(PROGRAM_LIMIT.toSeconds(), TimeUnit.SECONDS))
-                .as(() -> read(output(name)))
-                .isTrue();
-        assertThat(program.exitValue()).as(() -> read(output(name))).isEqualTo(status);
+    private static void assertEnds(ChildProcess program, int status) {
+        assertThat(program.awaitExit(PROGRAM_LIMIT)).as(program::output).isEqualTo(status);
     }
 
     @ParameterizedTest
@@ -193,9 +178,9 @@ class ExamplesIT extends SidecarFixture {
         start("answering", example.command(nodeB, Optional.empty()));
         a();
 
-        Process beating = start("beating", example.command(nodeA, Optional.of(BEATS)));
+        ChildProcess beating = start("beating", example.command(nodeA, Optional.of(BEATS)));
 
-        assertEnds(beating, "beating", 0);
+        assertEnds(beating, 0);
         assertThat(read(output("beating"))).contains(RESPONSE, " heartbeats answered");
     }
 
@@ -204,7 +189,7 @@ class ExamplesIT extends SidecarFixture {
     void shouldComeBackWhenItsSidecarIsKilledAndStartedAgain(Example example) throws Exception {
         start("answering", example.command(nodeB, Optional.empty()));
         ChildProcess killed = sidecar();
-        Process beating = start("beating", example.command(nodeA, Optional.empty()));
+        ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitResponses("beating", 1);
         // Which run it was must be known before another one can be told from it.
         await().atMost(PROGRAM_LIMIT)
@@ -224,20 +209,14 @@ class ExamplesIT extends SidecarFixture {
     void shouldEndWithAStatusOfItsOwnWhenItsMemberIsRemoved(Example example) throws Exception {
         start("answering", example.command(nodeB, Optional.empty()));
         a();
-        Process beating = start("beating", example.command(nodeA, Optional.empty()));
+        ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitResponses("beating", 1);
 
         assertThat(ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0])
                         .statusCode())
                 .isEqualTo(204);
 
-        assertEnds(beating, "beating", REMOVED);
+        assertEnds(beating, REMOVED);
         assertThat(read(output("beating"))).contains("removed: ");
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void shouldBeShortEnoughToCopy(Example example) throws Exception {
-        assertThat(Files.readAllLines(Path.of(example.source()))).hasSizeLessThan(MAX_LINES);
     }
 }

@@ -1,23 +1,18 @@
 package dev.rafthttp.system.clients;
 
-import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.testkit.GoModules;
+import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 
 /** The store of examples/go-raft, on go.etcd.io/raft. */
+@Tag("nodes")
 class GoRaftIT extends RaftStoreChecks {
     private static final String MODULE = "examples/go-raft";
-
-    GoRaftIT() {
-        super(Checkout.resolve(MODULE), ".go");
-    }
 
     @Override
     Path build(Path programs) throws Exception {
         Path program = programs.resolve("go-raft");
-        Path log = programs.resolve("go.log");
-        GoModules.assumeUsable(MODULE, log);
-        GoModules.go(MODULE, log, "build", "-o", program.toString(), ".");
+        Toolchains.go(MODULE, "build", "-o", program.toString(), ".").check();
         return program;
     }
 }

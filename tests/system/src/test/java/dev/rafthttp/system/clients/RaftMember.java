@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A member of the key-value store in examples/: a node, and its sidecar, each in a process of its own. */
@@ -36,7 +37,7 @@ final class RaftMember implements AutoCloseable {
     private final URI keys = FreeUrls.next();
     private final Path folder;
     private @Nullable ChildProcess sidecar;
-    private @Nullable Process node;
+    private @Nullable ChildProcess node;
 
     /** @param folder has its log, and what its processes say */
     RaftMember(String id, Path folder) throws IOException {
@@ -80,9 +81,7 @@ final class RaftMember implements AutoCloseable {
 
     /** What {@code verify-node} has printed when it has ended. */
     String awaitVerification() throws IOException, InterruptedException {
-        if (sidecar == null || !sidecar.process().waitFor(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-            throw new AssertionError("verify-node has not ended");
-        }
+        Objects.requireNonNull(sidecar).awaitExit(PATIENCE.multipliedBy(2));
         return sidecar.output();
     }
 
@@ -103,25 +102,18 @@ final class RaftMember implements AutoCloseable {
                 "--data=" + folder.resolve("data"),
                 "--listen=" + keys.getAuthority()));
         command.addAll(List.of(more));
-        node = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        folder.resolve("node.log").toFile()))
-                .start();
+        node = Command.of(command).start(folder.resolve("node.log"));
     }
 
     void killNode() {
         if (node != null) {
-            node.destroyForcibly().onExit().join();
+            node.kill();
         }
     }
 
     /** The exit status of the node, which ends by itself. */
     int awaitEnd() throws InterruptedException {
-        if (node == null || !node.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-            throw new AssertionError("the node of " + id + " has not ended");
-        }
-        return node.exitValue();
+        return Objects.requireNonNull(node).awaitExit(PATIENCE);
     }
 
     HttpResponse<String> ask(String method, String path, String body) throws IOException, InterruptedException {

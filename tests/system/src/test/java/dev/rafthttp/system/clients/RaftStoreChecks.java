@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -23,8 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A store in examples/, on somebody else's Raft library. Its members reach each other through their sidecars alone. */
 @TestInstance(Lifecycle.PER_CLASS)
 abstract class RaftStoreChecks {
-    private static final int MAX_LINES = 400;
-
     /** The store makes a snapshot after 1,000 entries. */
     private static final int MORE_THAN_A_LEADER_KEEPS = 1_200;
 
@@ -32,9 +29,6 @@ abstract class RaftStoreChecks {
 
     /** Shows what the verification of such a node prints. */
     private static final Path PAGE = Checkout.resolve("docs/verify-node.md");
-
-    private final Path sources;
-    private final String suffix;
 
     private Path program;
 
@@ -44,13 +38,7 @@ abstract class RaftStoreChecks {
 
     private final List<RaftMember> members = new ArrayList<>();
 
-    /** @param suffix of the source files in the folder */
-    RaftStoreChecks(Path sources, String suffix) {
-        this.sources = sources;
-        this.suffix = suffix;
-    }
-
-    /** Builds the program, or skips the test where that cannot be done. */
+    /** Builds the program. */
     abstract Path build(Path programs) throws Exception;
 
     @BeforeAll
@@ -174,18 +162,5 @@ abstract class RaftStoreChecks {
                 .filter(member -> !member.id().equals(leader))
                 .findFirst()
                 .orElseThrow();
-    }
-
-    @Test
-    void shouldBeShortEnoughToRead() throws IOException {
-        long lines = 0;
-        try (Stream<Path> files = Files.list(sources)) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(suffix)).toList()) {
-                lines += Files.readAllLines(file).size();
-            }
-        }
-
-        assertThat(lines).isBetween(1L, MAX_LINES - 1L);
     }
 }

@@ -9,6 +9,7 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import java.io.IOException;
@@ -23,11 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client for Rust passes its own tests, one of them with two real sidecars. */
+@Tag("rust")
 class RustClientIT {
     private static final String CRATE = "clients/rust";
 
@@ -47,8 +50,6 @@ class RustClientIT {
 
     @Test
     void shouldPassItsTests() throws Exception {
-        Path log = folder.resolve("log");
-        RustCrates.assumeUsable(CRATE, log);
         PeerTls tls = new TestCa("ca").mutual(folder, "node", "127.0.0.1");
         Path token = Files.writeString(folder.resolve("token"), "secret\n");
         Path socket = folder.resolve("socket").toAbsolutePath();
@@ -71,19 +72,12 @@ class RustClientIT {
                                 .count()
                         == 2);
 
-        RustCrates.cargo(
-                CRATE,
-                log,
-                Map.of(
-                        "CARGO_TARGET_DIR",
-                                folder.resolve("target").toAbsolutePath().toString(),
-                        "SIDECAR_1", node.toString(),
-                        "SIDECAR_2", "unix:" + socket,
-                        "TOKEN_FILE", token.toString(),
-                        "CA_FILE", tls.trustedCaFile().orElseThrow().toString()),
-                "test",
-                "--",
-                "--include-ignored");
+        Toolchains.cargo(CRATE, folder.resolve("target"), "test", "--", "--include-ignored")
+                .env("SIDECAR_1", node)
+                .env("SIDECAR_2", "unix:" + socket)
+                .env("TOKEN_FILE", token)
+                .env("CA_FILE", tls.trustedCaFile().orElseThrow())
+                .check();
 
         await("messages on every lane")
                 .atMost(RaftMember.PATIENCE)

@@ -1,22 +1,17 @@
 package dev.rafthttp.system.clients;
 
-import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
-import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /** The store of examples/rust-raft, on raft-rs. */
+@Tag("rust")
 class RustRaftIT extends RaftStoreChecks {
     private static final String CRATE = "examples/rust-raft";
 
-    RustRaftIT() {
-        super(Checkout.resolve(CRATE).resolve("src"), ".rs");
-    }
-
     @Override
     Path build(Path programs) throws Exception {
-        Path log = programs.resolve("cargo.log");
-        RustCrates.assumeUsable(CRATE, log);
-        RustCrates.cargo(CRATE, log, Map.of("CARGO_TARGET_DIR", programs.toString()), "build");
+        Toolchains.cargo(CRATE, programs, "build").check();
         return programs.resolve("debug/rust-raft");
     }
 }

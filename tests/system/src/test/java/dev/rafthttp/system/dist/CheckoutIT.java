@@ -1,142 +1,91 @@
 package dev.rafthttp.system.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Command.Result;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Starts the sidecar's commands by the bin/rafthttp of a checkout, on the class path that the build of rafthttp-sidecar alone makes
- * for it. The archive has another class path, which can have a library that this one lacks. A build without {@code clean} may have
- * left a library there that the module no longer has.
- */
+/** When {@code bin/rafthttp} of a checkout builds. Maven is a script here; {@code .ci/run} starts the demo with the real one. */
 class CheckoutIT {
-    private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final Path CHECKOUT = Checkout.root();
-    private static final String JVM = "-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+    private static final String LAUNCHER = "apps/dist/src/main/bin/rafthttp";
 
     @TempDir
-    private static Path folder;
+    private Path folder;
 
-    private static Path home;
+    private Path home;
 
-    private final HttpClient client = HttpClient.newHttpClient();
-
-    /** What bin/rafthttp needs of a checkout that was built, with no source that is newer than the build. */
-    @BeforeAll
-    static void copy() throws IOException {
-        home = Files.createDirectory(folder.resolve("checkout"));
-        Path built = CHECKOUT.resolve("apps/sidecar/target");
-        Path jar = built.resolve("rafthttp-sidecar-" + Distribution.VERSION + ".jar");
-        List<Path> copied =
-                new ArrayList<>(List.of(CHECKOUT.resolve("pom.xml"), CHECKOUT.resolve("bin/rafthttp"), jar));
-        try (Stream<Path> libraries = Files.list(built.resolve("lib"))) {
-            libraries.forEach(copied::add);
+    @BeforeEach
+    void copy() throws IOException {
+        home = folder.resolve("a checkout");
+        for (String file : List.of(
+                "pom.xml",
+                "bin/rafthttp",
+                "bin/build.sh",
+                LAUNCHER,
+                "apps/dist/pom.xml",
+                "rafthttp-core/pom.xml",
+                "rafthttp-core/src/main/proto/raft.proto")) {
+            Files.createDirectories(home.resolve(file).getParent());
+            Files.copy(Checkout.resolve(file), home.resolve(file), StandardCopyOption.COPY_ATTRIBUTES);
         }
-        for (Path each : copied) {
-            Path copy = home.resolve(CHECKOUT.relativize(each));
-            Files.createDirectories(copy.getParent());
-            Files.copy(each, copy);
-        }
-        Files.copy(CHECKOUT.resolve("apps/sidecar/pom.xml"), home.resolve("apps/sidecar/pom.xml"));
-        Files.createDirectories(home.resolve("apps/sidecar/src/main"));
-        Files.createDirectories(home.resolve("tests/interop/src"));
-        Files.createDirectory(home.resolve("target"));
-        Files.createFile(home.resolve("target/rafthttp-sidecar.built"));
+        maven("""
+                mkdir -p apps/dist/target/rafthttp/bin
+                printf '#!/bin/sh\\necho ran "$@"\\n' >apps/dist/target/rafthttp/bin/rafthttp
+                chmod +x apps/dist/target/rafthttp/bin/rafthttp
+                touch apps/dist/target/rafthttp-%s.tar.gz
+                """.formatted(Distribution.VERSION));
     }
 
-    private static Terminal start(String name, String... command) throws IOException {
-        List<String> all =
-                new ArrayList<>(List.of("setsid", home.resolve("bin/rafthttp").toString()));
-        all.addAll(List.of(command));
-        ProcessBuilder builder = new ProcessBuilder(all).directory(folder.toFile());
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("RAFTHTTP_JAVA_OPTS", JVM);
-        return new Terminal(builder, folder.resolve(name));
+    private void maven(String script) throws IOException {
+        Path program = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\n" + script);
+        assertThat(program.toFile().setExecutable(true)).isTrue();
+    }
+
+    private Result rafthttp(String command) {
+        return Command.of(home.resolve("bin/rafthttp"), command)
+                .env("PATH", folder + ":" + System.getenv("PATH"))
+                .env("JAVA_HOME", System.getProperty("java.home"))
+                .run();
     }
 
     @Test
-    void shouldStartAndShowAMessageWhenASidecarAndATapRunFromACheckout() throws Exception {
-        URI node = FreeUrls.next();
-        try (Terminal sidecar = start(
-                        "sidecar",
-                        "sidecar",
-                        "--member-id=1",
-                        "--cluster-id=1",
-                        "--peer=1=" + FreeUrls.next(),
-                        "--peer=2=" + FreeUrls.next(),
-                        "--listen-node=" + node,
-                        "--shutdown-grace=100ms");
-                Terminal tap = startTapOf(node, sidecar)) {
-            assertThat(sidecar.output()).contains("INFO", "sidecar of member 1");
+    void shouldBuildOnlyOnFirstUseAndAfterAChange() throws IOException {
+        assertThat(rafthttp("demo").output()).startsWith("ran demo\nrafthttp: first use, building");
+        assertThat(rafthttp("relay")).isEqualTo(new Result(0, "ran relay\n", ""));
 
-            HttpRequest message = HttpRequest.newBuilder(node.resolve("/v1/messages"))
-                    .header("Content-Type", "application/json")
-                    .POST(BodyPublishers.ofString(
-                            "{\"type\":\"MsgHeartbeat\",\"from\":\"1\",\"to\":\"2\",\"term\":\"7\"}"))
-                    .build();
-            await("the message in the tap").atMost(LIMIT).untilAsserted(() -> {
-                assertIsRunning(tap);
-                assertThat(client.send(message, BodyHandlers.ofString()).statusCode())
-                        .isEqualTo(200);
-                assertThat(tap.output()).contains("MsgHeartbeat");
-            });
-        }
+        Files.setLastModifiedTime(
+                home.resolve(LAUNCHER), FileTime.from(Instant.now().plusSeconds(10)));
+
+        assertThat(rafthttp("relay").stderr()).contains("the sources have changed");
     }
 
     @Test
-    void shouldStartWhenARelayRunsFromACheckout() throws Exception {
-        URI node = FreeUrls.next();
-        try (Terminal relay = start(
-                "relay",
-                "relay",
-                "--initial-cluster=a=" + FreeUrls.next() + ",b=" + FreeUrls.next(),
-                "--targets=a=" + FreeUrls.next() + ",b=" + FreeUrls.next(),
-                "--listen-node=" + node,
-                "--shutdown-grace=100ms")) {
-            awaitHealthy(node, relay);
+    void shouldShowTheEndOfTheLogWhenTheBuildFails() throws IOException {
+        maven("echo COMPILATION ERROR; exit 1");
 
-            assertThat(relay.output()).contains("INFO", "relay of cluster");
-        }
+        Result result = rafthttp("demo");
+
+        assertThat(result.status()).isEqualTo(1);
+        assertThat(result.stderr()).contains("COMPILATION ERROR", "the build failed");
     }
 
-    private Terminal startTapOf(URI node, Terminal sidecar) throws IOException {
-        awaitHealthy(node, sidecar);
-        return start("tap", "tap", "--node=" + node);
-    }
+    @Test
+    void shouldNotBuildForTheUsageOrTheVersion() {
+        assertThat(rafthttp("help").stdout()).contains("usage: rafthttp");
+        assertThat(rafthttp("version").stdout()).isEqualTo("rafthttp " + Distribution.VERSION + "\n");
+        assertThat(rafthttp("dmeo").stderr()).contains("there is no command 'dmeo'");
 
-    private void awaitHealthy(URI node, Terminal started) {
-        HttpRequest health = HttpRequest.newBuilder(node.resolve("/healthz")).build();
-        await("/healthz at " + node)
-                .atMost(LIMIT)
-                .ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> {
-                    assertIsRunning(started);
-                    assertThat(client.send(health, BodyHandlers.ofString()).statusCode())
-                            .isEqualTo(200);
-                });
-    }
-
-    /** Otherwise ends the wait at once: with a plain exception, since a failed assertion is tried again. */
-    private static void assertIsRunning(Terminal started) {
-        if (started.hasFailed()) {
-            throw new IllegalStateException("the command has failed; it printed\n" + started.output());
-        }
+        assertThat(home.resolve("target")).doesNotExist();
     }
 }

@@ -2,10 +2,12 @@ package dev.rafthttp.system.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Command.Result;
+import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,40 +33,27 @@ class DistributionIT {
     private static Path home;
     private static Path path;
 
-    /** How a command ended. */
-    private record Result(int status, String out, String err) {}
-
     @BeforeAll
     static void unpack() throws Exception {
         home = Distribution.unpack(folder);
         path = Files.createDirectory(folder.resolve("path"));
         for (String tool : TOOLS) {
-            Files.createSymbolicLink(path.resolve(tool), Distribution.find(tool));
+            Files.createSymbolicLink(path.resolve(tool), Command.find(tool));
         }
-        Files.createSymbolicLink(path.resolve("java"), Path.of(System.getProperty("java.home"), "bin", "java"));
+        Files.createSymbolicLink(path.resolve("java"), Jvm.JAVA);
     }
 
     private static Result run(Path program, String... args) throws IOException, InterruptedException {
         return runWith(Map.of(), program, args);
     }
 
-    private static Result runWith(Map<String, String> environment, Path program, String... args)
-            throws IOException, InterruptedException {
-        Path out = Files.createTempFile(folder, "out", "");
-        Path err = Files.createTempFile(folder, "err", "");
-        ProcessBuilder command = new ProcessBuilder(
-                Stream.concat(Stream.of(program.toString()), Stream.of(args)).toList());
-        command.environment().clear();
-        command.environment().put("PATH", path.toString());
-        // Short runs: they start sooner with the first of Java's compilers alone.
-        command.environment().put("RAFTHTTP_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-        command.environment().putAll(environment);
-        Process process =
-                command.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
-        process.getOutputStream().close();
-        int status = process.waitFor();
-        return new Result(
-                status, Files.readString(out, StandardCharsets.UTF_8), Files.readString(err, StandardCharsets.UTF_8));
+    private static Result runWith(Map<String, String> environment, Path program, String... args) {
+        return Command.of(Stream.concat(Stream.of(program), Stream.of(args)).toList())
+                .withoutInheritedEnv()
+                .env("PATH", path)
+                .env("RAFTHTTP_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
+                .env(environment)
+                .run();
     }
 
     private static Result rafthttp(String... args) throws IOException, InterruptedException {
@@ -93,8 +82,8 @@ class DistributionIT {
         Result result = rafthttp("help");
 
         assertThat(result.status()).isZero();
-        assertThat(result.out()).contains("relay", "decode", "member-id", "demo", "node");
-        assertThat(result.err()).isEmpty();
+        assertThat(result.stdout()).contains("relay", "decode", "member-id", "demo", "node");
+        assertThat(result.stderr()).isEmpty();
     }
 
     @Test
@@ -113,8 +102,8 @@ class DistributionIT {
         Result result = rafthttp("relay", "--help");
 
         assertThat(result.status()).isZero();
-        assertThat(result.out()).contains("Usage: rafthttp relay", "--targets");
-        assertThat(result.err()).isEmpty();
+        assertThat(result.stdout()).contains("Usage: rafthttp relay", "--targets");
+        assertThat(result.stderr()).isEmpty();
     }
 
     @Test
@@ -122,8 +111,8 @@ class DistributionIT {
         Result result = rafthttp("demo", "--help");
 
         assertThat(result.status()).isZero();
-        assertThat(result.out()).contains("--members");
-        assertThat(result.err()).isEmpty();
+        assertThat(result.stdout()).contains("--members");
+        assertThat(result.stderr()).isEmpty();
     }
 
     /** So far it comes only with the disk's native library, which is unpacked before anything is asked of the disk. */
@@ -142,7 +131,7 @@ class DistributionIT {
                     "--kv-urls=a=" + url);
 
             assertThat(result.status()).isEqualTo(1);
-            assertThat(result.err()).contains("rafthttp node: cannot serve keys at " + url);
+            assertThat(result.stderr()).contains("rafthttp node: cannot serve keys at " + url);
             assertThat(folder.resolve("data/raft.db")).isNotEmptyFile();
         }
     }
@@ -233,7 +222,7 @@ class DistributionIT {
         Result result = decodeWith(jdk);
 
         assertThat(result.status()).isEqualTo(1);
-        assertThat(result.err()).contains(", not 17 or later: set JAVA_HOME to one");
+        assertThat(result.stderr()).contains(", not 17 or later: set JAVA_HOME to one");
         assertThat(jdk.resolve("calls")).doesNotExist();
     }
 
@@ -282,7 +271,7 @@ class DistributionIT {
     void shouldFindItsLibrariesWhenStartedThroughALink() throws Exception {
         Path link = Files.createSymbolicLink(folder.resolve("link"), home.resolve("bin/rafthttp"));
 
-        assertThat(run(link, "version").out()).isEqualTo("rafthttp " + VERSION + "\n");
+        assertThat(run(link, "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
     }
 
     @Test
@@ -291,7 +280,7 @@ class DistributionIT {
         Path bin = Files.createSymbolicLink(other.resolve("bin"), home.resolve("bin"));
         Path relative = Files.createSymbolicLink(other.resolve("rafthttp"), Path.of("bin/rafthttp"));
 
-        assertThat(run(bin.resolve("rafthttp"), "version").out()).isEqualTo("rafthttp " + VERSION + "\n");
-        assertThat(run(relative, "version").out()).isEqualTo("rafthttp " + VERSION + "\n");
+        assertThat(run(bin.resolve("rafthttp"), "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
+        assertThat(run(relative, "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
     }
 }

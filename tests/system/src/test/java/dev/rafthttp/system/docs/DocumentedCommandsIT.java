@@ -1,34 +1,31 @@
-package dev.rafthttp.system.dist;
+package dev.rafthttp.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.rafthttp.testkit.CargoCache;
+import dev.rafthttp.system.dist.Distribution;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.Toolchains;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every fenced block of commands in README.md, CONTRIBUTING.md and docs/*.md as it is written there, or finds the reason in
+ * Runs every fenced block of commands in README.md, CONTRIBUTING.md and all of docs as it is written there, or finds the reason in
  * the page's source why it is not run. {@link CommandBlock.Key} has what a page can say of a block.
  */
 class DocumentedCommandsIT {
@@ -40,9 +37,7 @@ class DocumentedCommandsIT {
     private static final List<String> SOURCES =
             List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
     /** Short runs: they start sooner with the first of Java's compilers alone. */
-    private static final String JVM = "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
-
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final String JVM = String.join(" ", Jvm.QUICK);
 
     @TempDir
     private static Path folder;
@@ -62,58 +57,53 @@ class DocumentedCommandsIT {
     private static void keepClasses() throws Exception {
         Path archive = home.resolve("lib/sidecar.jsa");
         URI node = FreeUrls.next();
-        ProcessBuilder sidecar = new ProcessBuilder(
-                "setsid",
-                home.resolve("bin/rafthttp").toString(),
-                "sidecar",
-                "--member-id=1",
-                "--cluster-id=1",
-                "--peer=1=" + FreeUrls.next(),
-                "--listen-node=" + node,
-                "--shutdown-grace=100ms");
-        sidecar.directory(folder.toFile());
-        sidecar.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        sidecar.environment().put("RAFTHTTP_JAVA_OPTS", JVM);
-        sidecar.environment().put("JAVA_OPTS", "-XX:ArchiveClassesAtExit=" + archive);
-        HttpClient client = HttpClient.newHttpClient();
-        HttpRequest health = HttpRequest.newBuilder(node.resolve("/healthz")).build();
-        try (Terminal running = new Terminal(sidecar, folder.resolve("sidecar-of-the-archive"))) {
-            await("the sidecar that makes the archive")
-                    .atMost(LIMIT)
-                    .ignoreExceptionsInstanceOf(IOException.class)
-                    .until(() -> {
-                        if (running.hasFailed()) {
-                            throw new IllegalStateException("it has failed; it printed\n" + running.output());
-                        }
-                        return client.send(health, BodyHandlers.discarding()).statusCode() == 200;
-                    });
+        Command command = Command.of(
+                        home.resolve("bin/rafthttp"),
+                        "sidecar",
+                        "--member-id=1",
+                        "--cluster-id=1",
+                        "--peer=1=" + FreeUrls.next(),
+                        "--listen-node=" + node,
+                        "--shutdown-grace=100ms")
+                .in(folder)
+                .env("JAVA_HOME", System.getProperty("java.home"))
+                .env("RAFTHTTP_JAVA_OPTS", JVM)
+                .env("JAVA_OPTS", "-XX:ArchiveClassesAtExit=" + archive);
+        try (ChildProcess sidecar = command.start(folder.resolve("sidecar-of-the-archive"))) {
+            sidecar.awaitHealthy(node).terminate();
         }
-        for (String command : List.of("relay", "tap")) {
-            Files.createLink(archive.resolveSibling(command + ".jsa"), archive);
+        for (String other : List.of("relay", "tap")) {
+            Files.createLink(archive.resolveSibling(other + ".jsa"), archive);
         }
     }
 
-    /** The longest first, so that none is left to be run alone at the end. */
-    static Stream<String> pages() throws IOException {
-        try (Stream<Path> docs = Files.list(CHECKOUT.resolve("docs"))) {
-            List<String> names = docs.map(page -> CHECKOUT.relativize(page).toString())
-                    .filter(name -> name.endsWith(".md"))
+    static List<String> pages() throws IOException {
+        try (Stream<Path> docs = Files.walk(CHECKOUT.resolve("docs"))) {
+            return Stream.concat(
+                            Stream.of("CONTRIBUTING.md"),
+                            docs.map(page -> CHECKOUT.relativize(page).toString()))
+                    .filter(name -> name.endsWith(".md") && Stream.of(ONLY).anyMatch(name::startsWith))
+                    .sorted()
                     .toList();
-            return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md"), names.stream())
-                    .filter(name -> Stream.of(ONLY).anyMatch(name::startsWith))
-                    .sorted(Comparator.comparingLong((String name) ->
-                                    CHECKOUT.resolve(name).toFile().length())
-                            .reversed());
         }
     }
 
+    @Test
+    void shouldDoWhatTheReadmeSaysWhenItsCommandsArePasted() throws Exception {
+        run("README.md");
+    }
+
+    @Tag("docs")
     @ParameterizedTest
     @MethodSource("pages")
-    @Execution(ExecutionMode.CONCURRENT)
     void shouldDoWhatThePageSaysWhenItsCommandsArePasted(String page) throws Exception {
+        run(page);
+    }
+
+    private static void run(String page) throws IOException {
         List<CommandBlock> blocks = CommandPage.blocks(page, Files.readAllLines(CHECKOUT.resolve(page)));
         Path scratch = Files.createTempDirectory(folder, "scratch");
-        Map<String, String> environment = new HashMap<>(CargoCache.ENVIRONMENT);
+        Map<String, String> environment = new HashMap<>(Toolchains.CARGO_ENVIRONMENT);
         environment.put("PATH", curl(scratch) + ":" + System.getenv("PATH"));
         environment.put("JAVA_HOME", System.getProperty("java.home"));
         environment.put("LC_ALL", "C.UTF-8");
@@ -122,8 +112,7 @@ class DocumentedCommandsIT {
             for (CommandBlock block : blocks) {
                 run.run(block);
             }
-            List<String> skipped = run.finish();
-            assumeTrue(skipped.isEmpty(), () -> "SKIPPED: " + skipped);
+            run.stopTerminals();
         }
     }
 
@@ -132,7 +121,7 @@ class DocumentedCommandsIT {
         Path tools = Files.createDirectory(scratch.resolve("tools"));
         Path curl = Files.writeString(
                 tools.resolve("curl"),
-                "#!/bin/sh\nexec " + Distribution.find("curl") + " --fail-with-body --silent --show-error \"$@\"\n");
+                "#!/bin/sh\nexec " + Command.find("curl") + " --fail-with-body --silent --show-error \"$@\"\n");
         assertThat(curl.toFile().setExecutable(true)).isTrue();
         return tools;
     }
@@ -142,7 +131,7 @@ class DocumentedCommandsIT {
         Path tree = Files.createTempDirectory(folder, "page");
         Files.createDirectory(tree.resolve("bin"));
         Files.createSymbolicLink(tree.resolve("bin/rafthttp"), home.resolve("bin/rafthttp"));
-        Files.createDirectories(tree.resolve("apps/sidecar/target"));
+        Files.createDirectories(tree.resolve("apps/dist/target/rafthttp"));
         Files.createSymbolicLink(tree.resolve("apps/dist/target/rafthttp/lib"), home.resolve("lib"));
         for (String each : SOURCES) {
             copy(CHECKOUT.resolve(each), tree.resolve(each));

@@ -1,4 +1,4 @@
-package dev.rafthttp.system.dist;
+package dev.rafthttp.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The page about operations explains every warning and error that the sources can log, and every alert. */
-class OperationsPageTest {
+class OperationsDocTest {
     private static final Path ROOT = Checkout.root();
     private static final Path PAGE = ROOT.resolve(Path.of("docs", "operations.md"));
 
@@ -28,14 +28,16 @@ class OperationsPageTest {
             "rafthttp-client/src/main/java",
             "rafthttp-server/src/main/java",
             "integrations/metrics/src/main/java",
+            "apps/admin/src/main/java",
             "apps/cli/src/main/java",
+            "apps/relay/src/main/java",
             "apps/sidecar/src/main/java",
             "clients/java/src/main/java",
             "integrations/microraft/src/main/java",
             "integrations/safety/src/main/java",
-            "examples/kvstore/src/main/java/dev/rafthttp/demo/node",
-            "examples/kvstore/src/main/java/dev/rafthttp/demo/kv",
-            "examples/kvstore/src/main/java/dev/rafthttp/demo/store");
+            "examples/kvstore/src/main/java/dev/rafthttp/kvstore/node",
+            "examples/kvstore/src/main/java/dev/rafthttp/kvstore/kv",
+            "examples/kvstore/src/main/java/dev/rafthttp/kvstore/store");
 
     /** A call of a logger, up to its first argument. {@code atLevel} chooses between WARN and INFO. */
     private static final Pattern CALL =
@@ -101,8 +103,8 @@ class OperationsPageTest {
     @Test
     void shouldExplainWhatTheSourcesLog() {
         Set<String> logged = SOURCES.stream()
-                .flatMap(OperationsPageTest::javaFiles)
-                .flatMap(OperationsPageTest::logged)
+                .flatMap(OperationsDocTest::javaFiles)
+                .flatMap(OperationsDocTest::logged)
                 .collect(Collectors.toCollection(TreeSet::new));
         Set<String> explained = read(PAGE)
                 .lines()

@@ -9,11 +9,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** docs/testing-your-raft.md shows the tests of examples/junit, which the build compiles and runs. */
-class TestingPageTest {
+class TestingDocTest {
     private static final int MOST_LINES = 40;
 
     @ParameterizedTest
-    @ValueSource(strings = {"EtcdTest", "MicroRaftTest"})
+    @ValueSource(strings = {"EtcdIT", "MicroRaftTest"})
     void shouldShowATestThatRuns(String name) throws IOException {
         String source = Files.readString(
                 Checkout.resolve("examples/junit/src/test/java/dev/rafthttp/examples/" + name + ".java"));

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** The program on the page about embedding is the one that is compiled and run here. */
-class EmbeddingPageTest {
+class EmbeddingDocTest {
     private static final Path PAGE = Checkout.resolve("docs/embedding.md");
     private static final Path PROGRAM =
             Path.of("src", "test", "java", "dev", "rafthttp", "examples", "EmbeddedMember.java");

@@ -1,7 +1,7 @@
-package dev.rafthttp.system.dist;
+package dev.rafthttp.system.docs;
 
-import dev.rafthttp.system.dist.CommandBlock.Directive;
-import dev.rafthttp.system.dist.CommandBlock.Key;
+import dev.rafthttp.system.docs.CommandBlock.Directive;
+import dev.rafthttp.system.docs.CommandBlock.Key;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

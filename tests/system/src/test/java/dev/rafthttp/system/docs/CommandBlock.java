@@ -1,4 +1,4 @@
-package dev.rafthttp.system.dist;
+package dev.rafthttp.system.docs;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -44,8 +44,8 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
         ONCE("once"),
         /** The exit status of the only command in the block, if it is not 0. */
         EXIT_STATUS("exit status"),
-        /** A command, run outside of the page's network: the block is skipped if it fails. */
-        NEEDS("needs");
+        /** A command that downloads dependencies. It runs first, outside of the network namespace. */
+        FETCH("fetch");
 
         private final String text;
 

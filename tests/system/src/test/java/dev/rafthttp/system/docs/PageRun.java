@@ -1,9 +1,10 @@
-package dev.rafthttp.system.dist;
+package dev.rafthttp.system.docs;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.system.dist.CommandBlock.Key;
-import dev.rafthttp.system.dist.CommandBlock.Step;
+import dev.rafthttp.system.docs.CommandBlock.Key;
+import dev.rafthttp.system.docs.CommandBlock.Step;
+import dev.rafthttp.testkit.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,10 +31,8 @@ final class PageRun implements AutoCloseable {
     private final Path scratch;
     private final Map<String, String> environment;
     private final Loopback loopback;
-    private final List<List<String>> shells = new ArrayList<>();
     private final Map<CommandBlock, Terminal> terminals = new LinkedHashMap<>();
     private final List<String> variables = new ArrayList<>();
-    private final List<String> skipped = new ArrayList<>();
     private int started;
 
     /**
@@ -45,14 +44,7 @@ final class PageRun implements AutoCloseable {
         this.folder = folder;
         this.scratch = scratch;
         this.environment = environment;
-        loopback = Loopback.open();
-        for (List<String> shell : SHELLS) {
-            if (succeeds("command -v " + shell.get(0))) {
-                shells.add(shell);
-            } else {
-                skipped.add("there is no " + shell.get(0));
-            }
-        }
+        loopback = new Loopback();
     }
 
     /** Runs a block; fails if it does not do what the page says. */
@@ -63,14 +55,15 @@ final class PageRun implements AutoCloseable {
         if (block.has(Key.NOT_RUN)) {
             return;
         }
-        for (String needed : block.values(Key.NEEDS)) {
-            if (!succeeds(needed)) {
-                skipped.add(where(block) + ": '" + needed + "' fails");
-                return;
-            }
+        for (String fetch : block.values(Key.FETCH)) {
+            Command.of("sh", "-c", fetch)
+                    .in(folder)
+                    .env(environment)
+                    .timeout(LIMIT)
+                    .check();
         }
         for (String before : block.values(Key.BEFORE)) {
-            check(block, new Step(before, Optional.empty()), shells.get(0), 0);
+            check(block, new Step(before, Optional.empty()), SHELLS.get(0), 0);
         }
         if (block.has(Key.TERMINAL)) {
             start(block);
@@ -85,15 +78,15 @@ final class PageRun implements AutoCloseable {
 
     private List<List<String>> shellsFor(CommandBlock block) {
         if (!block.hasShellLogic()) {
-            return shells.subList(0, 1);
+            return SHELLS.subList(0, 1);
         }
         boolean isOnce = block.has(Key.ONCE) || block.has(Key.TERMINAL);
-        return isOnce ? shells.subList(shells.size() - 1, shells.size()) : shells;
+        return isOnce ? SHELLS.subList(SHELLS.size() - 1, SHELLS.size()) : SHELLS;
     }
 
     private void start(CommandBlock block) throws IOException {
         String commands = String.join("\n", block.lines());
-        Terminal terminal = open(commands, shellsFor(block).get(0), true);
+        Terminal terminal = open(commands, shellsFor(block).get(0));
         terminals.put(block, terminal);
         keepVariables(commands);
         String isUp = block.value(Key.TERMINAL).orElse("");
@@ -108,8 +101,8 @@ final class PageRun implements AutoCloseable {
     }
 
     private int statusOf(String command) throws IOException {
-        try (Terminal asking = open(command, List.of("sh"), true)) {
-            return asking.waitFor(LIMIT.toSeconds());
+        try (Terminal asking = open(command, List.of("sh"))) {
+            return asking.waitFor(LIMIT);
         }
     }
 
@@ -128,8 +121,8 @@ final class PageRun implements AutoCloseable {
     }
 
     private String check(CommandBlock block, Step step, List<String> shell, int status) throws IOException {
-        try (Terminal running = open(step.command(), shell, true)) {
-            int ended = running.waitFor(LIMIT.toSeconds());
+        try (Terminal running = open(step.command(), shell)) {
+            int ended = running.waitFor(LIMIT);
             expect(
                     ended == status,
                     block,
@@ -137,19 +130,12 @@ final class PageRun implements AutoCloseable {
                     running.output() + "and ended with status " + ended,
                     "status " + status);
             return running.output();
-        } catch (AssertionError failure) {
+        } catch (AssertionError | Command.FailedException failure) {
             throw new AssertionError(where(block) + ": " + failure.getMessage(), failure);
         }
     }
 
-    /** Whether a command succeeds on the machine's own network. */
-    private boolean succeeds(String command) throws IOException {
-        try (Terminal running = open(command, List.of("sh"), false)) {
-            return running.waitFor(LIMIT.toSeconds()) == 0;
-        }
-    }
-
-    private Terminal open(String commands, List<String> shell, boolean isOnLoopback) throws IOException {
+    private Terminal open(String commands, List<String> shell) throws IOException {
         started++;
         // Of several commands, the first that fails ends the script.
         Path script = Files.writeString(
@@ -157,10 +143,8 @@ final class PageRun implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of("setsid"));
         command.addAll(shell);
         command.add(script.toString());
-        ProcessBuilder builder = new ProcessBuilder(isOnLoopback ? loopback.command(command) : command);
-        builder.directory(folder.toFile());
-        builder.environment().putAll(environment);
-        return new Terminal(builder, scratch.resolve(started + ".out"));
+        return new Terminal(
+                Command.of(loopback.command(command)).in(folder).env(environment), scratch.resolve(started + ".out"));
     }
 
     private void expect(boolean holds, CommandBlock block, List<String> shell, String printed, String expected) {
@@ -184,7 +168,7 @@ final class PageRun implements AutoCloseable {
     }
 
     /** Waits until the terminals have printed what the page says, then ends them. */
-    private void stopTerminals() throws IOException {
+    void stopTerminals() throws IOException {
         for (Map.Entry<CommandBlock, Terminal> each : terminals.entrySet()) {
             for (String expected : each.getKey().values(Key.PRINTS)) {
                 await().alias(where(each.getKey()) + " prints " + expected)
@@ -204,12 +188,6 @@ final class PageRun implements AutoCloseable {
             each.close();
         }
         terminals.clear();
-    }
-
-    /** Ends the page; returns what could not be run on this machine, and why. */
-    List<String> finish() throws IOException {
-        stopTerminals();
-        return List.copyOf(skipped);
     }
 
     @Override

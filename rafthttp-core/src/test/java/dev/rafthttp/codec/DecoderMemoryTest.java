@@ -6,19 +6,16 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.error.CorruptFrameException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Jvm;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Decoders take memory for bytes that have arrived, not for bytes that are announced. */
-class DecoderMemoryIT {
+class DecoderMemoryTest {
     /** Limits that do not depend on this JVM's heap. */
     private static final FrameLimits LIMITS = new FrameLimits(512 << 20);
 
@@ -105,21 +102,9 @@ class DecoderMemoryIT {
     void shouldNotKeepMoreThanArrivedWhenLargeBodiesHaveBeenDelivered() throws Exception {
         // 64 MiB of heap for 100 streams, each in the middle of a body of 500 MiB, and one that carries 6 MiB over and
         // over.
-        Process process = new ProcessBuilder(
-                        Jvm.main(List.of("-Xmx64m"), SmallHeap.class, List.of()).words())
-                .redirectErrorStream(true)
-                .start();
-        String output = read(process);
+        String output = Jvm.main(List.of("-Xmx64m"), SmallHeap.class, List.of()).check();
 
-        assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
         assertThat(output).contains("100 streams waiting, 50 messages of 6291456 bytes delivered");
-        assertThat(process.exitValue()).isZero();
-    }
-
-    private static String read(Process process) throws IOException {
-        try (var in = process.getInputStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 
     private static long allocatedBy(FrameDecoder decoder, String hex) {

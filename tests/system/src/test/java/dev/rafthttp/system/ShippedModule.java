@@ -1,0 +1,63 @@
+package dev.rafthttp.system;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.rafthttp.testkit.Checkout;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** A module that ships, and the modules that it may use, directly or through those. */
+enum ShippedModule {
+    CORE("rafthttp-core"),
+    CLIENT("rafthttp-client", CORE),
+    SERVER("rafthttp-server", CLIENT),
+    METRICS("integrations/metrics", CORE),
+    MICRORAFT("integrations/microraft", CORE),
+    SAFETY("integrations/safety", CORE),
+    SIDECAR_CLIENT("clients/java", CORE),
+    ADMIN("apps/admin", SERVER, METRICS, SAFETY, SIDECAR_CLIENT),
+    SIDECAR("apps/sidecar", ADMIN),
+    RELAY("apps/relay", ADMIN),
+    JUNIT("integrations/junit", RELAY),
+    CLI("apps/cli", SIDECAR, RELAY),
+    KVSTORE("examples/kvstore", CLI, MICRORAFT);
+
+    /** The main classes of all of them. */
+    static final JavaClasses CLASSES = new ClassFileImporter()
+            .importPaths(Stream.of(values()).map(module -> module.classes).toList());
+
+    private final Path classes;
+    private final List<ShippedModule> uses;
+
+    ShippedModule(String folder, ShippedModule... uses) {
+        this.classes = Checkout.resolve(folder).resolve("target/classes");
+        this.uses = List.of(uses);
+    }
+
+    String artifactId() {
+        return "rafthttp-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** This module, and all that it may use. */
+    Set<ShippedModule> reach() {
+        Set<ShippedModule> all = EnumSet.of(this);
+        uses.forEach(used -> all.addAll(used.reach()));
+        return all;
+    }
+
+    /** Selects the classes of some modules. */
+    static DescribedPredicate<JavaClass> in(Set<ShippedModule> modules) {
+        return DescribedPredicate.describe(
+                "are in " + modules,
+                type -> type.getBaseComponentType().getSource().stream()
+                        .filter(source -> source.getUri().getScheme().equals("file"))
+                        .map(source -> Path.of(source.getUri()))
+                        .anyMatch(file -> modules.stream().anyMatch(module -> file.startsWith(module.classes))));
+    }
+}
