@@ -22,6 +22,19 @@
 
   <dependencies>
     <dependency>
+      <groupId>com.microsoft.playwright</groupId>
+      <artifactId>playwright</artifactId>
+      <version>1.64.0</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <!-- Node.js for every platform. The tests use the node on the PATH. -->
+          <groupId>com.microsoft.playwright</groupId>
+          <artifactId>driver-bundle</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-sidecar</artifactId>
       <scope>test</scope>

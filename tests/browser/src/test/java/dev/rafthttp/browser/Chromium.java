@@ -1,75 +1,101 @@
 package dev.rafthttp.browser;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
-import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import com.microsoft.playwright.options.ColorScheme;
+import dev.rafthttp.testkit.Command;
+import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 
-/** The process of a headless browser, with a profile of its own. */
-public final class Chromium implements AutoCloseable {
-    private static final String PROGRAM = "chromium";
+/**
+ * One tab of a headless Chromium, driven by Playwright. Both {@code chromium} and {@code node} come from the PATH, so
+ * nothing is downloaded. Used by one thread, on which Playwright also calls the listeners.
+ */
+final class Chromium implements AutoCloseable {
+    /** Generous, for a busy machine. */
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final Path log;
-    private final Process process;
+    private final Playwright playwright;
+    private final Page page;
+    private final List<URI> requests = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
 
-    private Chromium(Path log, Process process) {
-        this.log = log;
-        this.process = process;
-    }
-
-    /** Skips the test where there is no browser. */
-    public static void assumeInstalled() {
-        assumeTrue(
-                Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
-                        .anyMatch(each -> Files.isExecutable(Path.of(each, PROGRAM))),
-                "SKIPPED: chromium is not on the PATH; Debian's chromium has it");
-    }
-
-    /**
-     * Starts a browser.
-     *
-     * @param folder receives the profile and the log
-     * @param arguments further options, and the URL of the first page
-     */
-    public static Chromium start(Path folder, String... arguments) throws IOException {
-        Path log = folder.resolve("browser.log");
-        List<String> command = new ArrayList<>(List.of(
-                PROGRAM,
-                "--headless=new",
-                "--no-sandbox",
-                "--disable-gpu",
-                "--disable-dev-shm-usage",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--user-data-dir=" + folder.resolve("profile")));
-        command.addAll(List.of(arguments));
-        ProcessBuilder builder =
-                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
-        // It leaves files there when it is killed.
-        builder.environment().put("TMPDIR", folder.toString());
-        return new Chromium(log, builder.start());
-    }
-
-    /** What the browser has printed. */
-    public String log() {
+    Chromium() {
+        Path executable = Command.find("chromium");
+        playwright = Playwright.create(new Playwright.CreateOptions()
+                .setEnv(Map.of(
+                        "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD",
+                        "1",
+                        "PLAYWRIGHT_NODEJS_PATH",
+                        Command.find("node").toString())));
         try {
-            return Files.readString(log);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            Browser browser = playwright
+                    .chromium()
+                    .launch(new BrowserType.LaunchOptions()
+                            .setExecutablePath(executable)
+                            .setArgs(List.of(
+                                    "--disable-background-networking", "--disable-component-update", "--disable-gpu")));
+            page = browser.newPage();
+        } catch (RuntimeException e) {
+            playwright.close();
+            throw e;
         }
+        page.setDefaultTimeout((double) TIMEOUT.toMillis());
+        PlaywrightAssertions.setDefaultAssertionTimeout((double) TIMEOUT.toMillis());
+        page.onRequest(request -> requests.add(URI.create(request.url())));
+        page.onPageError(problems::add);
+        page.onConsoleMessage(message -> {
+            // Several tests make requests fail on purpose.
+            if (!message.text().startsWith("Failed to load resource")) {
+                problems.add(message.text());
+            }
+        });
+    }
+
+    Page page() {
+        return page;
+    }
+
+    /** Loads a URL in a window of the given width in pixels. */
+    void open(URI url, int width, ColorScheme scheme) {
+        page.setViewportSize(width, 900);
+        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
+        page.navigate(url.toString());
+    }
+
+    /** The width of the content in pixels, which exceeds the window's if it scrolls sideways. */
+    int contentWidth() {
+        return (Integer) page.evaluate("document.documentElement.scrollWidth");
+    }
+
+    /** Saves target/screenshots/NAME.png, from where the pictures in docs/ are taken. */
+    void screenshot(String name) {
+        page.screenshot(new Page.ScreenshotOptions()
+                .setFullPage(true)
+                .setPath(Path.of("target", "screenshots", name + ".png")));
+    }
+
+    /** Every request that the tab has made. */
+    List<URI> requests() {
+        return List.copyOf(requests);
+    }
+
+    /** Uncaught exceptions and console messages, such as violations of the Content-Security-Policy. */
+    List<String> problems() {
+        // Playwright delivers pending events only during a call.
+        page.title();
+        return List.copyOf(problems);
     }
 
     @Override
     public void close() {
-        process.descendants().forEach(ProcessHandle::destroyForcibly);
-        process.destroyForcibly();
-        // The profile can be deleted only after the last write to it.
-        process.onExit().join();
+        playwright.close();
     }
 }

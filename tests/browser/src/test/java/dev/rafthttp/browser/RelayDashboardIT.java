@@ -1,8 +1,12 @@
 package dev.rafthttp.browser;
 
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
@@ -17,39 +21,31 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The page of a relay between three members, in a real browser. Pictures of it stay in target/screenshots. */
+/** The dashboard of a relay between three members, in a real browser. Screenshots are saved in target/screenshots. */
+@Tag("browser")
 class RelayDashboardIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     private final Map<MemberId, URI> frontends =
             new TreeMap<>(Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl()));
     private final Map<MemberId, JettyRaftTransport> members = new TreeMap<>();
     private RelayOptions options;
     private Relay relay;
-    private Browser browser;
-
-    @TempDir
-    private Path folder;
-
-    @BeforeAll
-    static void needBrowser() {
-        Chromium.assumeInstalled();
-    }
+    private Chromium browser;
+    private Page page;
 
     @BeforeEach
     void start() throws IOException {
-        browser = Browser.start(folder);
+        browser = new Chromium();
+        page = browser.page();
         frontends.keySet().forEach(id -> members.put(id, member(id)));
         options = Relays.options(frontends.entrySet().stream()
                 .map(frontend -> Relays.member(
@@ -94,14 +90,8 @@ class RelayDashboardIT {
         }
     }
 
-    private void open(int width, boolean isDark) {
-        browser.look(width, isDark);
-        browser.open(options.listenNode().resolve("/"));
-    }
-
-    private void awaitText(String selector, String text) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(browser.text(selector)).contains(text));
+    private void open(int width, ColorScheme scheme) {
+        browser.open(options.listenNode().resolve("/"), width, scheme);
     }
 
     private static Message heartbeatToC() {
@@ -113,58 +103,58 @@ class RelayDashboardIT {
                 .build();
     }
 
+    private Locator visible(String selector) {
+        return page.locator(selector + ":visible").first();
+    }
+
     @Test
     void shouldShowEveryPairOfMembersAndWhichOneStops() throws Exception {
-        open(1280, false);
-        awaitText("#headline", "All 3 members are connected");
-        assertThat(browser.text("#links tbody"))
-                .contains(
-                        "member-a → member-b",
-                        "member-a → member-c",
-                        "member-b → member-a",
-                        "member-b → member-c",
-                        "member-c → member-a",
-                        "member-c → member-b");
+        open(1280, ColorScheme.LIGHT);
+        assertThat(visible("#headline")).containsText("All 3 members are connected");
+        assertThat(page.locator("#links tbody tr:visible")).containsText(new String[] {
+            "member-a → member-b",
+            "member-a → member-c",
+            "member-b → member-a",
+            "member-b → member-c",
+            "member-c → member-a",
+            "member-c → member-b"
+        });
         for (int width : new int[] {1280, 400}) {
-            for (boolean isDark : new boolean[] {false, true}) {
-                open(width, isDark);
-                awaitText("#headline", "All 3 members are connected");
-                browser.screenshot("relay-" + width + (isDark ? "-dark" : "-light"));
-                assertThat(browser.value("document.documentElement.scrollWidth").getAsInt())
-                        .isLessThanOrEqualTo(width);
+            for (ColorScheme scheme : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
+                open(width, scheme);
+                assertThat(visible("#headline")).containsText("All 3 members are connected");
+                browser.screenshot("relay-" + width + "-" + scheme.name().toLowerCase(Locale.ROOT));
+                assertThat(browser.contentWidth()).isLessThanOrEqualTo(width);
             }
         }
 
         members.get(Relays.C).close();
-        long stopped = System.nanoTime();
 
         // A leader sends heartbeats all the time, and its streams break first.
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             members.get(Relays.A).send(heartbeatToC());
-            assertThat(browser.text("#headline")).doesNotContain("All 3 members are connected");
+            assertThat(visible("#headline").innerText()).doesNotContain("All 3 members are connected");
         });
-        System.out.printf(
-                "the page of a relay tells of a stop after %d ms%n", (System.nanoTime() - stopped) / 1_000_000);
-        awaitText("#headline", "member-c is unreachable");
-        awaitText("#links tr[data-key='a-b']", "connected");
-        awaitText("#links tr[data-key='a-c']", "unreachable");
+        assertThat(visible("#headline")).containsText("member-c is unreachable");
+        assertThat(visible("#links tr[data-key='a-b']")).containsText("connected");
+        assertThat(visible("#links tr[data-key='a-c']")).containsText("unreachable");
         browser.screenshot("relay-400-member-stopped");
     }
 
     @Test
     void shouldShowAnotherPairWhenItIsChosenByKeyboard() {
-        open(1280, false);
-        awaitText("#headline", "All 3 members are connected");
-        assertThat(browser.text("#link-title")).isEqualTo("member-a → member-b");
+        open(1280, ColorScheme.LIGHT);
+        assertThat(visible("#headline")).containsText("All 3 members are connected");
+        assertThat(visible("#link-title")).hasText("member-a → member-b");
 
-        browser.press("Tab");
-        browser.press("Tab");
-        browser.press("Enter");
+        page.keyboard().press("Tab");
+        page.keyboard().press("Tab");
+        page.keyboard().press("Enter");
 
-        awaitText("#link-title", "member-a → member-c");
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        assertThat(visible("#link-title")).containsText("member-a → member-c");
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             members.get(Relays.A).send(heartbeatToC());
-            assertThat(browser.text("#charts figure")).contains("MsgHeartbeat");
+            assertThat(visible("#charts figure").innerText()).contains("MsgHeartbeat");
         });
     }
 }

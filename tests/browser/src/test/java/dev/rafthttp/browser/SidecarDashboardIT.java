@@ -1,38 +1,40 @@
 package dev.rafthttp.browser;
 
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import java.io.DataInputStream;
-import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The page of a sidecar in a real browser. Pictures of it stay in target/screenshots. */
+/** The dashboard of a sidecar in a real browser. Screenshots are saved in target/screenshots. */
+@Tag("browser")
 class SidecarDashboardIT extends SidecarFixture {
-    /** For a busy machine. The page itself asks every two seconds, and after each event. */
     private static final String HEADLINE = "#headline";
 
-    private Browser browser;
-
-    @BeforeAll
-    static void needBrowser() {
-        Chromium.assumeInstalled();
-    }
+    private Chromium browser;
+    private Page page;
 
     @BeforeEach
-    void openBrowser() throws IOException {
-        browser = Browser.start(Files.createDirectory(folder.resolve("browser")));
+    void openBrowser() {
+        browser = new Chromium();
+        page = browser.page();
     }
 
     @AfterEach
@@ -47,17 +49,11 @@ class SidecarDashboardIT extends SidecarFixture {
         }
     }
 
-    private void open(int width, boolean isDark) {
-        browser.look(width, isDark);
-        browser.open(nodeA.resolve("/"));
+    private void open(int width, ColorScheme scheme) {
+        browser.open(nodeA.resolve("/"), width, scheme);
     }
 
-    private void awaitText(String selector, String text) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(browser.text(selector)).contains(text));
-    }
-
-    /** A node that reads, so that everything is well. */
+    /** A node that reads, so that the sidecar is healthy. */
     private void attachNodeOfA() throws Exception {
         lines(nodeA.resolve("/v1/messages"));
     }
@@ -71,8 +67,16 @@ class SidecarDashboardIT extends SidecarFixture {
                 .orElseThrow();
     }
 
-    private String laneCell(String title) {
-        return browser.text("#lanes tr[data-key=message] [data-title='" + title + "']");
+    private Locator laneCell(String title) {
+        return visible("#lanes tr[data-key=message] [data-title='" + title + "']");
+    }
+
+    private Locator named(AriaRole role, String name) {
+        return page.getByRole(role, new Page.GetByRoleOptions().setName(name).setExact(true));
+    }
+
+    private Locator visible(String selector) {
+        return page.locator(selector + ":visible").first();
     }
 
     @Test
@@ -80,14 +84,14 @@ class SidecarDashboardIT extends SidecarFixture {
         a();
         b(Optional.empty());
         awaitStreams();
-        open(1280, false);
+        open(1280, ColorScheme.LIGHT);
         DataInputStream in = read();
         post(frames(1, 1_234));
         for (int i = 0; i < 1_234; i++) {
             next(in);
         }
 
-        awaitText("#lanes tr[data-key=message]", "1,234");
+        assertThat(visible("#lanes tr[data-key=message]")).containsText("1,234");
 
         JsonObject lane = json(get(nodeA.resolve("/v1/status")))
                 .getAsJsonArray("peers")
@@ -98,12 +102,11 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(lane.get("sent").getAsLong()).isEqualTo(1_234);
         assertThat(metric("rafthttp_sent_messages_total{lane=\"message\",local=\"a\",peer=\"b\",type=\"MsgAppResp\"}"))
                 .isEqualTo(1_234);
-        assertThat(laneCell("Sent")).isEqualTo("1,234");
-        assertThat(laneCell("In doubt")).isEqualTo(lane.get("inDoubt").getAsString());
-        assertThat(laneCell("Waiting")).isEqualTo(lane.get("queuedMessages").getAsString());
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(laneCell("Confirmed")).isEqualTo("1,234"));
-        awaitText("#charts figure", "MsgAppResp");
+        assertThat(laneCell("Sent")).hasText("1,234");
+        assertThat(laneCell("In doubt")).hasText(lane.get("inDoubt").getAsString());
+        assertThat(laneCell("Waiting")).hasText(lane.get("queuedMessages").getAsString());
+        assertThat(laneCell("Confirmed")).hasText("1,234");
+        assertThat(visible("#charts figure")).containsText("MsgAppResp");
     }
 
     @Test
@@ -111,32 +114,25 @@ class SidecarDashboardIT extends SidecarFixture {
         a();
         attachNodeOfA();
         Sidecar b = b(Optional.empty());
-        open(1280, false);
-        awaitText(HEADLINE, "The peer is connected");
-        assertThat(browser.text("#links tbody")).contains("bert", "connected");
-        assertThat(browser.value("document.querySelector('#drawing').getAttribute('aria-label')")
-                        .getAsString())
-                .isEqualTo("anna and bert: msgapp attached, message attached");
+        open(1280, ColorScheme.LIGHT);
+        assertThat(visible(HEADLINE)).containsText("The peer is connected");
+        assertThat(visible("#links tbody")).containsText(Pattern.compile("bert.*connected"));
+        assertThat(visible("#drawing")).hasAccessibleName("anna and bert: msgapp attached, message attached");
 
         b.close();
-        long stopped = System.nanoTime();
 
-        awaitText(HEADLINE, "bert is unreachable");
-        System.out.printf(
-                "the page of a sidecar tells of a stop after %d ms%n", (System.nanoTime() - stopped) / 1_000_000);
-        assertThat(browser.text("#links tbody")).contains("unreachable");
-        awaitText("#drawing", "msgapp detached");
-        awaitText("#events", "bert is no longer active");
+        assertThat(visible(HEADLINE)).containsText("bert is unreachable");
+        assertThat(visible("#links tbody")).containsText("unreachable");
+        assertThat(visible("#drawing")).containsText("msgapp detached");
+        assertThat(visible("#events")).containsText("bert is no longer active");
         browser.screenshot("sidecar-1280-peer-stopped");
 
         b(Optional.empty());
 
-        awaitText(HEADLINE, "The peer is connected");
+        assertThat(visible(HEADLINE)).containsText("The peer is connected");
         // Not always the newest event: the end of an outage may come before the last report of what it has cost.
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(browser.text("#events").split("bert is active", -1))
-                        .as("twice active")
-                        .hasSize(3));
+        assertThat(page.locator("#events li:visible").filter(new Locator.FilterOptions().setHasText("bert is active")))
+                .hasCount(2);
     }
 
     @Test
@@ -145,19 +141,19 @@ class SidecarDashboardIT extends SidecarFixture {
         attachNodeOfA();
         b(Optional.empty());
         for (int width : new int[] {1280, 400}) {
-            for (boolean isDark : new boolean[] {false, true}) {
-                open(width, isDark);
-                awaitText(HEADLINE, "The peer is connected");
-                browser.value("document.querySelector('#tap-button').click()");
+            for (ColorScheme scheme : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
+                open(width, scheme);
+                assertThat(visible(HEADLINE)).containsText("The peer is connected");
+                named(AriaRole.BUTTON, "Watch").click();
                 // The tap shows what passes once its request has arrived.
-                await().atMost(PATIENCE).untilAsserted(() -> {
+                await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
                     post(frames(1, 20));
-                    assertThat(browser.text("#tap ol")).contains("anna → bert MsgAppResp");
+                    assertThat(page.locator("#tap ol:visible").allInnerTexts().toString())
+                            .contains("anna → bert MsgAppResp");
                 });
 
-                browser.screenshot("sidecar-" + width + (isDark ? "-dark" : "-light"));
-                assertThat(browser.value("document.documentElement.scrollWidth").getAsInt())
-                        .isLessThanOrEqualTo(width);
+                browser.screenshot("sidecar-" + width + "-" + scheme.name().toLowerCase(Locale.ROOT));
+                assertThat(browser.contentWidth()).isLessThanOrEqualTo(width);
             }
         }
     }
@@ -165,20 +161,19 @@ class SidecarDashboardIT extends SidecarFixture {
     @Test
     void shouldAskForTheTokenAndKeepItOnlyInTheTab() throws Exception {
         startWithToken("s3cret");
-        open(400, false);
-        awaitText("#ask", "--node-token-file");
+        open(400, ColorScheme.LIGHT);
+        assertThat(visible("#ask")).containsText("--node-token-file");
         browser.screenshot("token-400-light");
 
-        browser.type("wrong");
-        browser.press("Enter");
-        awaitText("#ask", "This is not the token.");
-        browser.type("s3cret");
-        browser.press("Enter");
+        page.keyboard().type("wrong");
+        page.keyboard().press("Enter");
+        assertThat(visible("#ask")).containsText("This is not the token.");
+        page.keyboard().type("s3cret");
+        page.keyboard().press("Enter");
 
-        awaitText(HEADLINE, "bert is unreachable");
-        assertThat(browser.value("localStorage.length + document.cookie").getAsString())
-                .isEqualTo("0");
-        // Only the wrong token: the page knows that it needs one before it asks.
+        assertThat(visible(HEADLINE)).containsText("bert is unreachable");
+        assertThat(page.evaluate("localStorage.length + document.cookie")).isEqualTo("0");
+        // Only the wrong token: the dashboard knows that it needs one before it asks.
         assertThat(http.send(
                                 HttpRequest.newBuilder(nodeA.resolve("/metrics"))
                                         .header("Authorization", "Bearer s3cret")
@@ -193,20 +188,24 @@ class SidecarDashboardIT extends SidecarFixture {
         a();
         attachNodeOfA();
         b(Optional.empty());
-        open(400, false);
-        awaitText(HEADLINE, "The peer is connected");
+        open(400, ColorScheme.LIGHT);
+        assertThat(visible(HEADLINE)).containsText("The peer is connected");
 
-        assertThat(browser.accessibilityTree())
-                .contains(
-                        "StaticText The peer is connected",
-                        "image anna and bert: msgapp attached, message attached",
-                        "table Links",
-                        "columnheader Peer",
-                        "rowheader bert",
-                        "link bert",
-                        "table Lanes",
-                        "button Watch",
-                        "combobox Type")
-                .doesNotContain("link ", "button ", "table ", "image ", "combobox ", "textbox ");
+        assertThat(page.getByRole(AriaRole.STATUS).first()).hasText("The peer is connected");
+        assertThat(named(AriaRole.IMG, "anna and bert: msgapp attached, message attached"))
+                .hasCount(1);
+        assertThat(named(AriaRole.TABLE, "Links")).hasCount(1);
+        assertThat(named(AriaRole.COLUMNHEADER, "Peer")).hasCount(1);
+        assertThat(named(AriaRole.ROWHEADER, "bert")).hasCount(1);
+        assertThat(named(AriaRole.LINK, "bert")).hasCount(1);
+        assertThat(named(AriaRole.TABLE, "Lanes")).hasCount(1);
+        assertThat(named(AriaRole.BUTTON, "Watch")).hasCount(1);
+        assertThat(named(AriaRole.COMBOBOX, "Type")).hasCount(1);
+        for (AriaRole role : List.of(
+                AriaRole.LINK, AriaRole.BUTTON, AriaRole.TABLE, AriaRole.IMG, AriaRole.COMBOBOX, AriaRole.TEXTBOX)) {
+            for (Locator element : page.getByRole(role).all()) {
+                assertThat(element).hasAccessibleName(Pattern.compile(".+"));
+            }
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp.browser;
 
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -11,13 +12,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -25,18 +23,15 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** A real browser shows a page that sends to the API what a page may send without leave: simple requests. */
-class BrowserIT {
+/** A hostile web page sends the API the requests that need no CORS preflight. */
+@Tag("browser")
+class CrossSiteRequestIT {
     private final URI url = FreeUrls.next();
     private final Queue<String> reached = new ConcurrentLinkedQueue<>();
-    private final CountDownLatch done = new CountDownLatch(1);
     private HttpServer pages;
-
-    @TempDir
-    Path folder;
 
     private final Handler api = new Handler.Abstract() {
         @Override
@@ -51,7 +46,6 @@ class BrowserIT {
 
     @BeforeEach
     void start() throws IOException {
-        Chromium.assumeInstalled();
         pages = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         byte[] page = page().getBytes(StandardCharsets.UTF_8);
         pages.createContext("/page", exchange -> {
@@ -59,11 +53,6 @@ class BrowserIT {
             exchange.sendResponseHeaders(200, page.length);
             exchange.getResponseBody().write(page);
             exchange.close();
-        });
-        pages.createContext("/done", exchange -> {
-            exchange.sendResponseHeaders(204, -1);
-            exchange.close();
-            done.countDown();
         });
         pages.start();
     }
@@ -91,18 +80,17 @@ class BrowserIT {
               document.querySelector("form").submit();
               document.querySelector("iframe").onload = ended;
             });
-            Promise.all([image, text, form]).then(() => fetch("/done"));
+            Promise.all([image, text, form]).then(() => { document.title = "done"; });
             </script>
             """.replace("API", url.toString());
     }
 
-    private void browse() throws Exception {
+    private void browse() {
         // Another site than the API's, although it is the same machine.
         String page = "http://localhost:" + pages.getAddress().getPort() + "/page";
-        try (Chromium browser = Chromium.start(folder, page)) {
-            assertThat(done.await(3, TimeUnit.MINUTES))
-                    .as(() -> "the page ends; the browser says " + browser.log())
-                    .isTrue();
+        try (Chromium browser = new Chromium()) {
+            browser.page().navigate(page);
+            assertThat(browser.page()).hasTitle("done");
         }
     }
 
