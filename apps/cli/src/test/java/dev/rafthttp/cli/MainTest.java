@@ -173,15 +173,35 @@ class MainTest {
                 "Node side:",
                 "Folders:",
                 "Limits:",
-                "Process:",
+                "Experiments:",
                 "Exit status:");
 
         assertThat(run(command, "--help")).isZero();
 
         List<String> found = outLines().stream().filter(headings::contains).toList();
-        assertThat(found).doesNotHaveDuplicates().contains("Process:", "Exit status:");
+        assertThat(found).doesNotHaveDuplicates().contains("Options:", "Exit status:");
         assertThat(found).isSortedAccordingTo(Comparator.comparing(headings::indexOf));
         assertThat(outLines()).anyMatch(line -> line.contains("--config-file=FILE"));
+    }
+
+    /** picocli makes a new object for a group as soon as the command line has one of its options. */
+    @Test
+    void shouldCombineCommandLineEnvironmentAndFileWithinOneGroupOfOptions() throws IOException {
+        environment.put("RAFTHTTP_MAX_PEERS", "many");
+        environment.put("RAFTHTTP_PEER_DIALECT", "gossip");
+        String config = file("slow-delay: soon\n");
+
+        assertThat(run("sidecar", "--config-file", config, "--max-node-readers=0", "--name=a", "--initial-cluster", LAB))
+                .isEqualTo(2);
+        assertThat(errLines())
+                .map(line -> line.split(" ", -1)[2])
+                .containsExactlyInAnyOrder("--max-peers", "--peer-dialect", "--slow-delay", "--max-node-readers");
+    }
+
+    @Test
+    void shouldRefuseAnOptionOfAGroupWhenItIsGivenTwice() {
+        assertThat(run("sidecar", "--max-peers=1", "--max-peers=2")).isEqualTo(2);
+        assertThat(errLines()).singleElement().asString().contains("--max-peers", "only once");
     }
 
     @Test

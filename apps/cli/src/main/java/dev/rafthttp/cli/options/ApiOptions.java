@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of an HTTP API: where it listens, and which token it requires. */
-public final class ApiOptions {
+public class ApiOptions {
     public static final String LISTEN_NODE = "--listen-node";
     static final String NODE_TOKEN_FILE = "--node-token-file";
 

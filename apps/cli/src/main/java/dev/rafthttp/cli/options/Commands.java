@@ -14,13 +14,12 @@ import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
  * Runs {@code rafthttp COMMAND}, in the same way for every command: each option may also be set by an environment
- * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, all errors are
- * reported together, and the help lists the options under the same headings in the same order.
+ * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, and all validation
+ * errors are reported together.
  */
 public final class Commands {
     /** The end of each command's help. */
@@ -148,8 +147,8 @@ public final class Commands {
                 .footerHeading("%n")
                 .footer(FOOTER)
                 .exitCodeListHeading(EXIT_HEADING)
-                .sectionMap()
-                .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, Section::render);
+.optionListHeading("%nOptions:%n")
+.sortOptions(false);
     }
 
     /** Adds to the errors whatever the command line and the file contain that is not an option of the command. */

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options for experiments with a cluster, which sidecar and relay share. */
-public final class ExperimentOptions {
+public class ExperimentOptions {
     @Option(
             names = Experiment.CHECK_SAFETY,
             paramLabel = "true|false",

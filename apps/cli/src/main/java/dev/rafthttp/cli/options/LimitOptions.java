@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 /**
  * The options that limit what messages and senders may use. A limit of memory that is not given is a share of the heap.
  */
-public final class LimitOptions {
+public class LimitOptions {
     public static final String MAX_MESSAGE_BYTES = "--max-message-bytes";
     public static final String MAX_POST_BYTES = "--max-post-bytes";
     public static final String MAX_QUEUE_BYTES = "--max-queue-bytes";

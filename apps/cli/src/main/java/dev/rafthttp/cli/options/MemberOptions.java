@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that name one member and its cluster. They are those of etcd. */
-public final class MemberOptions extends ClusterOptions {
+public class MemberOptions extends ClusterOptions {
     public static final String NAME = "--name";
 
     @Option(names = NAME, paramLabel = "NAME", description = "this member, a name in " + INITIAL_CLUSTER)

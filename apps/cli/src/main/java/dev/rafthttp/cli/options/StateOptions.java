@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The option for the folder in which a command keeps what was changed through its API. */
-public final class StateOptions {
+public class StateOptions {
     @Option(
             names = Folders.STATE_DIR,
             paramLabel = "DIR",

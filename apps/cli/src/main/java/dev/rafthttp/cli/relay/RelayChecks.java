@@ -51,10 +51,10 @@ final class RelayChecks {
         this.called = called;
         this.names = flags.cluster.names();
         this.frontends = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, errors);
-        this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.targets, errors);
-        this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.uplinks, errors);
+        this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.peering.targets, errors);
+        this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.peering.uplinks, errors);
         this.givenIds =
-                NamedValues.parseSingle(RelayFlags.MEMBER_IDS, flags.memberIds, MemberId::parse, Values.ID, errors);
+                NamedValues.parseSingle(RelayFlags.MEMBER_IDS, flags.cluster.memberIds, MemberId::parse, Values.ID, errors);
     }
 
     /** @throws dev.rafthttp.admin.config.ValidationException if there is any error */
@@ -65,7 +65,7 @@ final class RelayChecks {
             checkForm();
             checkNames();
         }
-        Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.listenUplink, errors);
+        Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.peering.listenUplink, errors);
         Optional<URI> listenNode = flags.api.address(errors);
         Optional<TokenFile> token = flags.api.token(errors);
         Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
@@ -79,7 +79,7 @@ final class RelayChecks {
         Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
         Optional<FaultScript> script = errors.isEmpty() ? script(ids) : Optional.empty();
         errors.throwIfAny();
-        Optional<MemberId> local = Optional.ofNullable(flags.local).map(ids::get);
+        Optional<MemberId> local = Optional.ofNullable(flags.cluster.local).map(ids::get);
         Topology topology = new Topology(
                 cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())), local, listenUplink, tls);
         return new RelayOptions(
@@ -97,28 +97,28 @@ final class RelayChecks {
     }
 
     private void checkForm() {
-        if (flags.local == null) {
-            if (flags.listenUplink != null || flags.uplinks != null) {
+        if (flags.cluster.local == null) {
+            if (flags.peering.listenUplink != null || flags.peering.uplinks != null) {
                 errors.missing(
                         RelayFlags.LOCAL,
                         "a name in " + ClusterOptions.INITIAL_CLUSTER + ", since there is "
-                                + (flags.uplinks == null ? RelayFlags.LISTEN_UPLINK : RelayFlags.UPLINKS));
+                                + (flags.peering.uplinks == null ? RelayFlags.LISTEN_UPLINK : RelayFlags.UPLINKS));
             } else {
-                require(RelayFlags.TARGETS, flags.targets, names);
+                require(RelayFlags.TARGETS, flags.peering.targets, names);
             }
             return;
         }
-        if (!names.contains(flags.local)) {
-            errors.add(RelayFlags.LOCAL, flags.local, "a name in " + ClusterOptions.INITIAL_CLUSTER);
+        if (!names.contains(flags.cluster.local)) {
+            errors.add(RelayFlags.LOCAL, flags.cluster.local, "a name in " + ClusterOptions.INITIAL_CLUSTER);
             return;
         }
-        if (flags.listenUplink == null) {
+        if (flags.peering.listenUplink == null) {
             errors.missing(RelayFlags.LISTEN_UPLINK, HttpUrl.EXPECTED_OF_PEER + ", since there is " + RelayFlags.LOCAL);
         }
-        require(RelayFlags.TARGETS, flags.targets, Set.of(flags.local));
+        require(RelayFlags.TARGETS, flags.peering.targets, Set.of(flags.cluster.local));
         List<String> others = new ArrayList<>(names);
-        others.remove(flags.local);
-        require(RelayFlags.UPLINKS, flags.uplinks, others);
+        others.remove(flags.cluster.local);
+        require(RelayFlags.UPLINKS, flags.peering.uplinks, others);
     }
 
     private void require(String option, @Nullable String given, Iterable<String> required) {
@@ -162,7 +162,7 @@ final class RelayChecks {
         listenNode.ifPresent(url -> taken.put(url, ApiOptions.LISTEN_NODE));
         listenUplink.ifPresent(url -> take(taken, url, RelayFlags.LISTEN_UPLINK));
         frontends.forEach((name, urls) -> {
-            if (!name.equals(flags.local)) {
+            if (!name.equals(flags.cluster.local)) {
                 urls.forEach(url -> take(taken, url, ClusterOptions.INITIAL_CLUSTER));
             }
         });
@@ -189,13 +189,13 @@ final class RelayChecks {
     }
 
     private Optional<ClusterId> clusterId() {
-        if (flags.clusterId == null) {
+        if (flags.cluster.clusterId == null) {
             if (!givenIds.isEmpty()) {
                 errors.missing(RelayFlags.CLUSTER_ID, "the cluster's ID, since there is " + RelayFlags.MEMBER_IDS);
             }
             return Optional.empty();
         }
-        return Values.clusterId(RelayFlags.CLUSTER_ID, flags.clusterId, errors);
+        return Values.clusterId(RelayFlags.CLUSTER_ID, flags.cluster.clusterId, errors);
     }
 
     private Map<String, MemberId> ids() {
@@ -213,7 +213,7 @@ final class RelayChecks {
 
     private Optional<FaultScript> script(Map<String, MemberId> ids) {
         String expected = "a file with a script for faults";
-        return Values.path(RelayFlags.FAULTS_SCRIPT, flags.faultsScript, expected, errors)
+        return Values.path(RelayFlags.FAULTS_SCRIPT, flags.experiment.faultsScript, expected, errors)
                 .flatMap(file -> {
                     try {
                         return Optional.of(FaultScript.read(file, name -> Optional.ofNullable(ids.get(name))));

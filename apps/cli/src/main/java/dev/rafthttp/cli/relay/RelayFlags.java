@@ -8,6 +8,7 @@ import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -21,33 +22,42 @@ final class RelayFlags {
     static final String CLUSTER_ID = "--cluster-id";
     static final String FAULTS_SCRIPT = "--faults-script";
 
-    /** The URLs on which the relay stands in for the members. */
-    @Mixin
-    final ClusterOptions cluster = new ClusterOptions();
+    @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
+    Cluster cluster = new Cluster();
 
-    @Mixin
-    final PeerTlsOptions tls = new PeerTlsOptions();
+    @ArgGroup(validate = false, order = 2, heading = "%nPeers:%n")
+    Peering peering = new Peering();
 
-    @Mixin
-    final ApiOptions api = new ApiOptions();
+    @ArgGroup(validate = false, order = 3, heading = "%nTLS with peers:%n")
+    PeerTlsOptions tls = new PeerTlsOptions();
 
-    @Mixin
-    final StateOptions state = new StateOptions();
+    @ArgGroup(validate = false, order = 4, heading = "%nNode side:%n")
+    ApiOptions api = new ApiOptions();
+
+    @ArgGroup(validate = false, order = 5, heading = "%nFolders:%n")
+    StateOptions state = new StateOptions();
+
+    @ArgGroup(validate = false, order = 6, heading = "%nLimits:%n")
+    LimitOptions limits = new LimitOptions();
+
+    @ArgGroup(validate = false, order = 7, heading = "%nExperiments:%n")
+    Experiments experiment = new Experiments();
 
     @Mixin
     final ShutdownOptions shutdown = new ShutdownOptions();
 
-    @Mixin
-    final LimitOptions limits = new LimitOptions();
 
-    @Mixin
-    final ExperimentOptions experiment = new ExperimentOptions();
-
+    static final class Cluster extends ClusterOptions {
     @Option(
-            names = TARGETS,
-            paramLabel = "a=REAL,…",
-            description = "where each member really listens for peers; with --local, that member's")
-    @Nullable String targets;
+            names = MEMBER_IDS,
+            paramLabel = "a=HEX,…",
+            description = "IDs that cannot be derived, of members that joined later; needs --cluster-id")
+    @Nullable String memberIds;
+
+
+    @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster's ID (default: derived)")
+    @Nullable String clusterId;
+
 
     @Option(
             names = LOCAL,
@@ -55,11 +65,23 @@ final class RelayFlags {
             description = "the member this relay stands beside (default: none, it stands in front of all of them)")
     @Nullable String local;
 
+
+    }
+
+    static final class Peering {
+    @Option(
+            names = TARGETS,
+            paramLabel = "a=REAL,…",
+            description = "where each member really listens for peers; with --local, that member's")
+    @Nullable String targets;
+
+
     @Option(
             names = LISTEN_UPLINK,
             paramLabel = "URL",
             description = "with --local, where the other members' relays reach this one")
     @Nullable String listenUplink;
+
 
     @Option(
             names = UPLINKS,
@@ -67,18 +89,15 @@ final class RelayFlags {
             description = "with --local, where the relay of each other member listens for uplinks")
     @Nullable String uplinks;
 
-    @Option(
-            names = MEMBER_IDS,
-            paramLabel = "a=HEX,…",
-            description = "IDs that cannot be derived, of members that joined later; needs --cluster-id")
-    @Nullable String memberIds;
 
-    @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster's ID (default: derived)")
-    @Nullable String clusterId;
+    }
 
+    static final class Experiments extends ExperimentOptions {
     @Option(
             names = FAULTS_SCRIPT,
             paramLabel = "FILE",
             description = "YAML that says when to make which faults; a report follows at the end")
     @Nullable String faultsScript;
+
+    }
 }

@@ -26,7 +26,7 @@ record Identity(MemberId member, ClusterId cluster, Map<MemberId, List<URI>> mem
 
     /** Reads the options; empty if anything is wrong with them. */
     static Optional<Identity> of(SidecarFlags flags, ValidationErrors errors) {
-        if (flags.memberId == null && flags.clusterId == null && flags.peers == null) {
+        if (flags.member.memberId == null && flags.member.clusterId == null && flags.member.peers == null) {
             return named(flags, errors);
         }
         none(MemberOptions.NAME, flags.member.name, errors);
@@ -60,16 +60,16 @@ record Identity(MemberId member, ClusterId cluster, Map<MemberId, List<URI>> mem
 
     private static Optional<Identity> given(SidecarFlags flags, ValidationErrors errors) {
         String instead = ", or else " + BY_NAME;
-        if (flags.memberId == null) {
+        if (flags.member.memberId == null) {
             errors.missing(SidecarFlags.MEMBER_ID, Values.ID + instead);
         }
-        if (flags.clusterId == null) {
+        if (flags.member.clusterId == null) {
             errors.missing(SidecarFlags.CLUSTER_ID, Values.ID + instead);
         }
-        Optional<MemberId> self = Values.memberId(SidecarFlags.MEMBER_ID, flags.memberId, errors);
-        Optional<ClusterId> cluster = Values.clusterId(SidecarFlags.CLUSTER_ID, flags.clusterId, errors);
+        Optional<MemberId> self = Values.memberId(SidecarFlags.MEMBER_ID, flags.member.memberId, errors);
+        Optional<ClusterId> cluster = Values.clusterId(SidecarFlags.CLUSTER_ID, flags.member.clusterId, errors);
         Map<MemberId, List<URI>> members = new LinkedHashMap<>();
-        String peers = flags.peers == null ? null : eachNamed(String.join(",", flags.peers));
+        String peers = flags.member.peers == null ? null : eachNamed(String.join(",", flags.member.peers));
         NamedValues.peerUrls(SidecarFlags.PEER, peers, errors)
                 .forEach((hex, urls) -> Values.memberId(SidecarFlags.PEER, hex, errors)
                         .filter(id -> members.put(id, urls) != null)

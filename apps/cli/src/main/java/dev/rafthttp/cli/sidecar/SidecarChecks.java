@@ -49,10 +49,10 @@ public final class SidecarChecks {
                 .orElse(List.of());
         List<URI> listenPeers = listenPeers(identity.isPresent(), own);
         Optional<Dialect> dialect = Values.parse(
-                SidecarFlags.PEER_DIALECT, flags.peerDialect, NodePeer::dialect, NodePeer.DIALECTS, errors);
+                SidecarFlags.PEER_DIALECT, flags.peering.peerDialect, NodePeer::dialect, NodePeer.DIALECTS, errors);
         Optional<ServerVersion> version = Values.parse(
                 SidecarFlags.SERVER_VERSION,
-                flags.serverVersion,
+                flags.peering.serverVersion,
                 ServerVersion::parse,
                 "major.minor.patch, as in 3.6.0",
                 errors);
@@ -61,7 +61,7 @@ public final class SidecarChecks {
         Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
         Optional<URI> callback = Values.parse(
                 SidecarFlags.CALLBACK_URL,
-                flags.callbackUrl,
+                flags.api.callbackUrl,
                 SidecarChecks::callback,
                 "http(s)://HOST:PORT/PATH",
                 errors);
@@ -71,13 +71,13 @@ public final class SidecarChecks {
                 Map.of(optionOfListenPeers(), listenPeers),
                 id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
                 errors);
-        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.snapshotDir, "a folder", errors);
+        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a folder", errors);
         Optional<Path> state = flags.state.check(errors);
         Duration grace = flags.shutdown.check(errors);
         Limits limits = flags.limits
                 .check(errors)
                 .withSnapshotBytes(LimitOptions.size(
-                        SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.maxSnapshotDirBytes, Long.MAX_VALUE, errors));
+                        SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.limits.maxSnapshotDirBytes, Long.MAX_VALUE, errors));
         Experiment experiment = flags.experiment.check(errors);
         errors.throwIfAny();
         Identity who = identity.orElseThrow();
@@ -114,7 +114,7 @@ public final class SidecarChecks {
     }
 
     private List<URI> listenPeers(boolean isKnown, List<URI> own) {
-        if (flags.listenPeerUrls == null) {
+        if (flags.peering.listenPeerUrls == null) {
             if (own.isEmpty() && isKnown) {
                 errors.missing(
                         SidecarFlags.LISTEN_PEER_URLS,
@@ -123,21 +123,21 @@ public final class SidecarChecks {
             return own;
         }
         List<URI> urls = new ArrayList<>();
-        for (String text : flags.listenPeerUrls.split(",", -1)) {
+        for (String text : flags.peering.listenPeerUrls.split(",", -1)) {
             Values.peerUrl(SidecarFlags.LISTEN_PEER_URLS, text.strip(), errors).ifPresent(urls::add);
         }
         return urls;
     }
 
     private String optionOfListenPeers() {
-        if (flags.listenPeerUrls != null) {
+        if (flags.peering.listenPeerUrls != null) {
             return SidecarFlags.LISTEN_PEER_URLS;
         }
         return flags.member.initialCluster == null ? SidecarFlags.PEER : MemberOptions.INITIAL_CLUSTER;
     }
 
     private Optional<TrustedCa> callbackCa(Optional<URI> callback) {
-        String file = flags.nodeTrustedCaFile;
+        String file = flags.api.nodeTrustedCaFile;
         if (file != null
                 && callback.filter(url -> "https".equals(url.getScheme())).isEmpty()) {
             errors.add(

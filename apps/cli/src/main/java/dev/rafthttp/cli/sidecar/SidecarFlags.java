@@ -10,6 +10,7 @@ import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -25,41 +26,59 @@ public final class SidecarFlags {
     static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
     static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
 
-    @Mixin
-    final MemberOptions member = new MemberOptions();
+    @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
+    Member member = new Member();
 
-    @Mixin
-    final PeerTlsOptions tls = new PeerTlsOptions();
+    @ArgGroup(validate = false, order = 2, heading = "%nPeers:%n")
+    Peering peering = new Peering();
 
-    @Mixin
-    final ApiOptions api = new ApiOptions();
+    @ArgGroup(validate = false, order = 3, heading = "%nTLS with peers:%n")
+    PeerTlsOptions tls = new PeerTlsOptions();
 
-    @Mixin
-    final StateOptions state = new StateOptions();
+    @ArgGroup(validate = false, order = 4, heading = "%nNode side:%n")
+    Api api = new Api();
+
+    @ArgGroup(validate = false, order = 5, heading = "%nFolders:%n")
+    State state = new State();
+
+    @ArgGroup(validate = false, order = 6, heading = "%nLimits:%n")
+    Limits limits = new Limits();
+
+    @ArgGroup(validate = false, order = 7, heading = "%nExperiments:%n")
+    ExperimentOptions experiment = new ExperimentOptions();
 
     @Mixin
     final ShutdownOptions shutdown = new ShutdownOptions();
 
-    @Mixin
-    final LimitOptions limits = new LimitOptions();
 
-    @Mixin
-    final ExperimentOptions experiment = new ExperimentOptions();
-
+    static final class Member extends MemberOptions {
     @Option(
             names = MEMBER_ID,
             paramLabel = "HEX",
             description = "this member, instead of --name and --initial-cluster; with --cluster-id and --peer")
     @Nullable String memberId;
 
+
     @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster, with --member-id")
     @Nullable String clusterId;
+
 
     @Option(
             names = PEER,
             paramLabel = "HEX=URL,…",
             description = "with --member-id, a member and where it listens; once for each")
     @Nullable List<String> peers;
+
+
+    }
+
+    static final class Peering {
+    @Option(
+            names = LISTEN_PEER_URLS,
+            paramLabel = "URL,…",
+            description = "where peers reach this member (default: this member's own URLs)")
+    @Nullable String listenPeerUrls;
+
 
     @Option(
             names = PEER_DIALECT,
@@ -68,6 +87,7 @@ public final class SidecarFlags {
             description = "push if the peers are other sidecars, etcd if they are etcd members (default push)")
     String peerDialect = "";
 
+
     @Option(
             names = SERVER_VERSION,
             paramLabel = "VERSION",
@@ -75,17 +95,16 @@ public final class SidecarFlags {
             description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
     String serverVersion = "";
 
-    @Option(
-            names = LISTEN_PEER_URLS,
-            paramLabel = "URL,…",
-            description = "where peers reach this member (default: this member's own URLs)")
-    @Nullable String listenPeerUrls;
 
+    }
+
+    static final class Api extends ApiOptions {
     @Option(
             names = CALLBACK_URL,
             paramLabel = "URL",
             description = "where to post received messages (default: nowhere, the node reads GET /v1/messages)")
     @Nullable String callbackUrl;
+
 
     @Option(
             names = NODE_TRUSTED_CA_FILE,
@@ -94,6 +113,10 @@ public final class SidecarFlags {
                     + " is https, PEM (default: the CAs that Java trusts)")
     @Nullable String nodeTrustedCaFile;
 
+
+    }
+
+    static final class State extends StateOptions {
     @Option(
             names = Folders.SNAPSHOT_DIR,
             paramLabel = "DIR",
@@ -101,10 +124,16 @@ public final class SidecarFlags {
                     "where received databases are kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
     @Nullable String snapshotDir;
 
+
+    }
+
+    static final class Limits extends LimitOptions {
     @Option(
             names = MAX_SNAPSHOT_DIR_BYTES,
             paramLabel = "SIZE",
             description = "what received databases may take there together (default: all of the disk but a twentieth,"
                     + " or but 1GiB of a large one)")
     @Nullable String maxSnapshotDirBytes;
+
+    }
 }

@@ -33,7 +33,7 @@ class RelayChecksTest {
     void fill() {
         flags.cluster.initialCluster = "a=http://127.0.0.1:11380,b=http://127.0.0.1:11381,c=http://127.0.0.1:11382";
         flags.cluster.token = "lab";
-        flags.targets = "a=http://127.0.0.1:21380,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
+        flags.peering.targets = "a=http://127.0.0.1:21380,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
         flags.api.listenNode = "http://127.0.0.1:2381";
         flags.shutdown.grace = "1500ms";
     }
@@ -47,10 +47,10 @@ class RelayChecksTest {
     }
 
     private void besideB() {
-        flags.local = "b";
-        flags.targets = "b=http://127.0.0.1:21381";
-        flags.listenUplink = "http://10.0.0.2:2480";
-        flags.uplinks = "a=http://10.0.0.1:2480,c=http://10.0.0.3:2480";
+        flags.cluster.local = "b";
+        flags.peering.targets = "b=http://127.0.0.1:21381";
+        flags.peering.listenUplink = "http://10.0.0.2:2480";
+        flags.peering.uplinks = "a=http://10.0.0.1:2480,c=http://10.0.0.3:2480";
     }
 
     @Test
@@ -91,8 +91,8 @@ class RelayChecksTest {
 
     @Test
     void shouldTakeIdsAsGivenWhenTheyCannotBeDerived() {
-        flags.memberIds = "c=1234abcd";
-        flags.clusterId = "fa382b6b47c3c31";
+        flags.cluster.memberIds = "c=1234abcd";
+        flags.cluster.clusterId = "fa382b6b47c3c31";
 
         assertThat(conclude().members())
                 .extracting(RelayMember::id)
@@ -113,9 +113,9 @@ class RelayChecksTest {
         besideB();
         speakTls();
         flags.cluster.initialCluster = flags.cluster.initialCluster.replace("http:", "https:");
-        flags.targets = "b=https://127.0.0.1:21381";
-        flags.listenUplink = "https://10.0.0.2:2480";
-        flags.uplinks = "a=https://10.0.0.1:2480,c=https://10.0.0.3:2480";
+        flags.peering.targets = "b=https://127.0.0.1:21381";
+        flags.peering.listenUplink = "https://10.0.0.2:2480";
+        flags.peering.uplinks = "a=https://10.0.0.1:2480,c=https://10.0.0.3:2480";
 
         RelayOptions options = conclude();
 
@@ -131,7 +131,7 @@ class RelayChecksTest {
         besideB();
         speakTls();
         flags.cluster.initialCluster = flags.cluster.initialCluster.replace("http:", "https:");
-        flags.uplinks = "a=https://10.0.0.1:2480,c=http://10.0.0.3:2480";
+        flags.peering.uplinks = "a=https://10.0.0.1:2480,c=http://10.0.0.3:2480";
 
         assertThat(errors())
                 .containsExactlyInAnyOrder(
@@ -142,7 +142,7 @@ class RelayChecksTest {
 
     @Test
     void shouldAskForACertificateWhenAUrlIsHttps() {
-        flags.targets = flags.targets.replace("a=http:", "a=https:");
+        flags.peering.targets = flags.peering.targets.replace("a=http:", "a=https:");
 
         assertThat(errors())
                 .containsExactly("--targets \"https://127.0.0.1:21380\": expected http, or else --peer-cert-file and"
@@ -159,7 +159,7 @@ class RelayChecksTest {
 
     @Test
     void shouldAskForTheClusterIdWhenMemberIdsAreGiven() {
-        flags.memberIds = "c=1234abcd";
+        flags.cluster.memberIds = "c=1234abcd";
 
         assertThat(errors())
                 .containsExactly("--cluster-id is missing: expected the cluster's ID, since there is --member-ids");
@@ -168,8 +168,8 @@ class RelayChecksTest {
     @Test
     void shouldNameTheMembersWithoutAWayWhenOneIsForgotten() {
         besideB();
-        flags.uplinks = "a=http://10.0.0.1:2480";
-        flags.targets = "a=http://127.0.0.1:21380";
+        flags.peering.uplinks = "a=http://10.0.0.1:2480";
+        flags.peering.targets = "a=http://127.0.0.1:21380";
 
         assertThat(errors())
                 .containsExactly(
@@ -180,7 +180,7 @@ class RelayChecksTest {
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]"})
     void shouldRefuseALoopWhenATargetIsAFrontendInWhateverWords(String host) {
-        flags.targets = "a=http://" + host + ":11381,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
+        flags.peering.targets = "a=http://" + host + ":11381,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
 
         assertThat(errors())
                 .containsExactly("--targets \"a=http://" + host + ":11381\": expected a URL where the relay does not"
@@ -190,9 +190,9 @@ class RelayChecksTest {
     @Test
     void shouldRefuseALoopWhenATargetIsOfThisMachineAndTheRelayListensAtEveryAddress() {
         besideB();
-        flags.listenUplink = "http://0.0.0.0:2480";
-        flags.targets = "b=http://127.0.0.9:2480";
-        flags.uplinks = "a=http://[::1]:2480,c=http://192.0.2.3:2480";
+        flags.peering.listenUplink = "http://0.0.0.0:2480";
+        flags.peering.targets = "b=http://127.0.0.9:2480";
+        flags.peering.uplinks = "a=http://[::1]:2480,c=http://192.0.2.3:2480";
 
         assertThat(errors())
                 .containsExactly(
@@ -204,7 +204,7 @@ class RelayChecksTest {
 
     @Test
     void shouldTakeATargetWhoseNameHasNoAddress() {
-        flags.targets = "a=http://nowhere.invalid:11381,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
+        flags.peering.targets = "a=http://nowhere.invalid:11381,b=http://127.0.0.1:21381,c=http://127.0.0.1:21382";
 
         assertThat(conclude().members()).hasSize(3);
     }
@@ -212,7 +212,7 @@ class RelayChecksTest {
     @Test
     void shouldRefuseAFrontendWhenAnotherMemberHasIt() {
         flags.cluster.initialCluster = "a=http://127.0.0.1:11380,b=http://127.0.0.1:11380";
-        flags.targets = "a=http://127.0.0.1:21380,b=http://127.0.0.1:21381";
+        flags.peering.targets = "a=http://127.0.0.1:21380,b=http://127.0.0.1:21381";
 
         assertThat(errors())
                 .containsExactly("--initial-cluster \"http://127.0.0.1:11380\": expected a URL that is not also in"
@@ -221,8 +221,8 @@ class RelayChecksTest {
 
     @Test
     void shouldRefuseIdsWhenTwoMembersHaveTheSame() {
-        flags.memberIds = "b=2d1b1a9e7e94b7cb";
-        flags.clusterId = "fa382b6b47c3c31";
+        flags.cluster.memberIds = "b=2d1b1a9e7e94b7cb";
+        flags.cluster.clusterId = "fa382b6b47c3c31";
 
         assertThat(errors())
                 .containsExactly("--member-ids \"b=2d1b1a9e7e94b7cb\": expected an ID that no other member has");

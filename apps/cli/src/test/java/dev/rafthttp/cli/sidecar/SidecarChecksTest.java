@@ -40,8 +40,8 @@ class SidecarChecksTest {
     @BeforeEach
     void setDefaults() {
         flags.member.token = "lab";
-        flags.peerDialect = "push";
-        flags.serverVersion = "3.6.0";
+        flags.peering.peerDialect = "push";
+        flags.peering.serverVersion = "3.6.0";
         flags.api.listenNode = "http://127.0.0.1:2381";
         flags.shutdown.grace = "5s";
     }
@@ -105,10 +105,10 @@ class SidecarChecksTest {
 
     @Test
     void shouldTakeIdsOutrightWhenTheyAreGiven() {
-        flags.memberId = "1";
-        flags.clusterId = "cafe";
-        flags.peers = List.of("1=http://127.0.0.1:1", "2=http://127.0.0.1:2,http://127.0.0.1:3");
-        flags.peerDialect = "etcd";
+        flags.member.memberId = "1";
+        flags.member.clusterId = "cafe";
+        flags.member.peers = List.of("1=http://127.0.0.1:1", "2=http://127.0.0.1:2,http://127.0.0.1:3");
+        flags.peering.peerDialect = "etcd";
 
         assertThat(conclude().peers())
                 .containsExactly(new NodePeer(
@@ -122,10 +122,10 @@ class SidecarChecksTest {
         flags.member.name = "z";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.api.listenNode = "http://192.0.2.1:2381";
-        flags.callbackUrl = "ftp://x";
+        flags.api.callbackUrl = "ftp://x";
         flags.tls.certFile = "server.pem";
-        flags.peerDialect = "pull";
-        flags.serverVersion = "3.6";
+        flags.peering.peerDialect = "pull";
+        flags.peering.serverVersion = "3.6";
 
         assertInvalids(
                 "--name \"z\": expected a name in --initial-cluster",
@@ -140,18 +140,18 @@ class SidecarChecksTest {
 
     @Test
     void shouldTellOfAWrongUrlOnlyWhenItIsTheMembersOwn() {
-        flags.memberId = "a";
-        flags.clusterId = "1";
-        flags.peers = List.of("a=http://127.0.0.1", "b=http://127.0.0.1:11381");
+        flags.member.memberId = "a";
+        flags.member.clusterId = "1";
+        flags.member.peers = List.of("a=http://127.0.0.1", "b=http://127.0.0.1:11381");
 
         assertInvalids("--peer \"a=http://127.0.0.1\": expected a=http(s)://HOST:PORT; it has no port");
     }
 
     @Test
     void shouldRefuseAnIdWhenItIsGivenTwiceInOtherWords() {
-        flags.memberId = "a";
-        flags.clusterId = "1";
-        flags.peers = List.of("a=http://127.0.0.1:11380", "0B=http://127.0.0.1:11381", "b=http://127.0.0.1:11382");
+        flags.member.memberId = "a";
+        flags.member.clusterId = "1";
+        flags.member.peers = List.of("a=http://127.0.0.1:11380", "0B=http://127.0.0.1:11381", "b=http://127.0.0.1:11382");
 
         assertInvalids("--peer \"b\": expected an ID that no other member has");
     }
@@ -160,13 +160,13 @@ class SidecarChecksTest {
     void shouldRefuseACallbackThatIsTheSidecarItselfInWhateverWords() {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
-        flags.listenPeerUrls = "http://0.0.0.0:11380";
-        flags.callbackUrl = "http://localhost:2381/take";
+        flags.peering.listenPeerUrls = "http://0.0.0.0:11380";
+        flags.api.callbackUrl = "http://localhost:2381/take";
         assertInvalids(
                 "--callback-url \"http://localhost:2381/take\": expected a URL where the sidecar does not listen, as it"
                         + " does by --listen-node");
 
-        flags.callbackUrl = "http://127.0.0.2:11380/take";
+        flags.api.callbackUrl = "http://127.0.0.2:11380/take";
         assertInvalids(
                 "--callback-url \"http://127.0.0.2:11380/take\": expected a URL where the sidecar does not listen, as"
                         + " it does by --listen-peer-urls");
@@ -175,9 +175,9 @@ class SidecarChecksTest {
     @Test
     void shouldRefuseBothFormsOfIdentityWhenBothAreGiven() {
         flags.member.name = "a";
-        flags.memberId = "1";
-        flags.clusterId = "cafe";
-        flags.listenPeerUrls = "http://127.0.0.1:1";
+        flags.member.memberId = "1";
+        flags.member.clusterId = "cafe";
+        flags.peering.listenPeerUrls = "http://127.0.0.1:1";
 
         assertInvalids("--name \"a\": expected nothing, since there is --member-id, --cluster-id or --peer");
     }
@@ -223,7 +223,7 @@ class SidecarChecksTest {
         flags.tls.trustedCaFile = folder.resolve("absent.pem").toString();
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380,b=https://127.0.0.1:11381";
-        flags.listenPeerUrls = "https://127.0.0.1:2381,http://127.0.0.1:3";
+        flags.peering.listenPeerUrls = "https://127.0.0.1:2381,http://127.0.0.1:3";
 
         assertInvalids(
                 "--listen-peer-urls \"https://127.0.0.1:2381\": expected a URL that is not also in --listen-node or"
@@ -254,9 +254,9 @@ class SidecarChecksTest {
 
     @Test
     void shouldAskForACertificateWhenItsOwnUrlIsHttps() {
-        flags.memberId = "1";
-        flags.clusterId = "cafe";
-        flags.peers = List.of("1=https://127.0.0.1:1", "2=https://127.0.0.1:2");
+        flags.member.memberId = "1";
+        flags.member.clusterId = "cafe";
+        flags.member.peers = List.of("1=https://127.0.0.1:1", "2=https://127.0.0.1:2");
         flags.tls.clientCertAuth = "yes";
 
         assertInvalids(
@@ -367,8 +367,8 @@ class SidecarChecksTest {
         flags.api.listenNode = "https://127.0.0.1:2381";
         flags.api.maxVersion = "TLS1.2";
         flags.api.cipherSuites = SUITE;
-        flags.callbackUrl = "https://127.0.0.1:8080/take";
-        flags.nodeTrustedCaFile = files.trustedCaFile().orElseThrow().toString();
+        flags.api.callbackUrl = "https://127.0.0.1:8080/take";
+        flags.api.nodeTrustedCaFile = files.trustedCaFile().orElseThrow().toString();
 
         SidecarOptions options = conclude();
 
@@ -383,7 +383,7 @@ class SidecarChecksTest {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.api.listenNode = "https://127.0.0.1:2381";
-        flags.nodeTrustedCaFile = "ca.pem";
+        flags.api.nodeTrustedCaFile = "ca.pem";
         flags.api.minVersion = "TLS1.3";
 
         assertInvalids(
