@@ -3,9 +3,9 @@ package dev.rafthttp.admin.faults;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
+import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
@@ -152,11 +152,20 @@ record FaultPlan(long seed, List<FaultRule> rules) {
 
         private Optional<MemberId> member(String name) {
             return value(name)
-                    .flatMap(text -> names.apply(text).or(() -> Values.memberId(prefix + name, text, errors)));
+                    .flatMap(text -> names.apply(text).or(() -> memberId(prefix + name, text)));
+        }
+
+        private Optional<MemberId> memberId(String name, String text) {
+            try {
+                return Optional.of(MemberId.parse(text));
+            } catch (IllegalArgumentException e) {
+                errors.add(name, text, "1 to 16 hexadecimal digits, as in 8e9e05c52164694d");
+                return Optional.empty();
+            }
         }
 
         private Optional<Duration> duration(String name) {
-            return Values.duration(prefix + name, value(name).orElse(null), errors);
+            return Durations.read(prefix + name, value(name).orElse(null), errors);
         }
 
         private <T> Optional<T> choice(String name, T[] all, Function<T, String> label) {

@@ -3,9 +3,9 @@ package dev.rafthttp.admin.faults;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.member.MemberId;
 import java.io.IOException;
 import java.io.Reader;
@@ -102,7 +102,7 @@ public record FaultScript(List<Step> steps, Optional<Duration> end) {
             return Optional.empty();
         }
         String text = time.isJsonPrimitive() ? time.getAsString() : time.toString();
-        return text.equals("0s") ? Optional.of(Duration.ZERO) : Values.duration(name, text, errors);
+        return text.equals("0s") ? Optional.of(Duration.ZERO) : Durations.read(name, text, errors);
     }
 
     private static void checkOrder(List<Step> steps, Optional<Duration> end, ValidationErrors errors) {

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.trace.TraceReader;

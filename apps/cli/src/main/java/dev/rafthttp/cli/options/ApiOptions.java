@@ -2,7 +2,6 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.cli.options.PeerTlsOptions.ProtocolOptions;
 import dev.rafthttp.runtime.TokenFile;

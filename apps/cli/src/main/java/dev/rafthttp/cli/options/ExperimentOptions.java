@@ -2,7 +2,6 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

@@ -4,7 +4,6 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -1,7 +1,6 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;

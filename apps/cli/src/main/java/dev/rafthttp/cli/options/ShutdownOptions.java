@@ -1,7 +1,6 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 

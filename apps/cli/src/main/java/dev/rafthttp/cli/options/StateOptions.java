@@ -2,7 +2,6 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

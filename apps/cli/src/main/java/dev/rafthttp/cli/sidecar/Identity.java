@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.member.ClusterId;

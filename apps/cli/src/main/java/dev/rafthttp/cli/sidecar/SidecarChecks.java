@@ -6,7 +6,7 @@ import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.MemberOptions;

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.tls.TrustedCa;
 import java.util.Optional;

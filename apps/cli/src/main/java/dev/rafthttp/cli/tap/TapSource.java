@@ -2,7 +2,7 @@ package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.TrustedCa;

@@ -2,7 +2,7 @@ package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.LogOptions;

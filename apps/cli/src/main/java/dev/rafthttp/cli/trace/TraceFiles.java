@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package dev.rafthttp.cli.verify;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;

@@ -4,7 +4,7 @@ import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.kvstore.kv.RaftGroup;

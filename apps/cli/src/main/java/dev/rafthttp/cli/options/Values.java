@@ -1,28 +1,24 @@
-package dev.rafthttp.admin.config;
+package dev.rafthttp.cli.options;
 
+import dev.rafthttp.admin.config.Durations;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.tls.TrustedCa;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Reads options with one value each. The result is empty if the option is not given, or its value is wrong. */
 public final class Values {
     /** What an ID looks like, for messages. */
     public static final String ID = "1 to 16 hexadecimal digits, as in 8e9e05c52164694d";
-
-    private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m)");
-
-    private static final Duration LONGEST = Duration.ofHours(1);
 
     private Values() {}
 
@@ -65,15 +61,7 @@ public final class Values {
 
     /** Reads the path of a file or folder, which need not exist. */
     public static Optional<Path> path(String option, @Nullable String text, String expected, ValidationErrors errors) {
-        return parse(option, text, Values::path, expected, errors);
-    }
-
-    private static Path path(String text) {
-        try {
-            return Path.of(text);
-        } catch (InvalidPathException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
+        return parse(option, text, Path::of, expected, errors);
     }
 
     /** Reads the CAs that a client of a sidecar's or relay's API trusts, or a sidecar that is a client of its node. */
@@ -137,24 +125,7 @@ public final class Values {
 
     /** Reads a duration as etcd's options have it, from 1 ms to an hour. */
     public static Optional<Duration> duration(String option, @Nullable String text, ValidationErrors errors) {
-        return parse(option, text, Values::duration, "a number with a unit, ms, s or m, from 1ms to 3600s", errors);
-    }
-
-    private static Duration duration(String text) {
-        Matcher matcher = DURATION.matcher(text.strip());
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(text);
-        }
-        long number = Long.parseLong(matcher.group(1));
-        Duration duration = switch (matcher.group(2)) {
-            case "ms" -> Duration.ofMillis(number);
-            case "s" -> Duration.ofSeconds(number);
-            default -> Duration.ofMinutes(number);
-        };
-        if (duration.isZero() || duration.compareTo(LONGEST) > 0) {
-            throw new IllegalArgumentException(text);
-        }
-        return duration;
+        return Durations.read(option, text, errors);
     }
 
     /**
