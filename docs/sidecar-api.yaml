@@ -775,7 +775,7 @@ paths:
   /:
     get:
       operationId: page
-      summary: The page that shows the cluster. docs/page.md explains it.
+      summary: The dashboard, which shows the cluster. docs/dashboard.md explains it.
       description: The page and its files need no token. The page asks the user for it.
       security: []
       responses:

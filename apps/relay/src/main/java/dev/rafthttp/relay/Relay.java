@@ -44,7 +44,7 @@ public final class Relay implements Service {
      */
     private static final int MAX_THREADS = 400;
 
-    /** The metrics whose history the page shows. */
+    /** The metrics whose history the dashboard shows. */
     private static final Set<String> SHOWN = Set.of(
             "rafthttp_relay_sent_messages",
             "rafthttp_relay_dropped_messages",

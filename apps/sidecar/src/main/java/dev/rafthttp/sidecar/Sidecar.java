@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
 public final class Sidecar implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Sidecar.class);
 
-    /** The metrics whose history the page shows. */
+    /** The metrics whose history the dashboard shows. */
     private static final Set<String> SHOWN = Set.of(
             "rafthttp_sent_messages",
             "rafthttp_received_messages",

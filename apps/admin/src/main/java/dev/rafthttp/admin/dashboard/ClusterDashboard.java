@@ -29,7 +29,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Shows transports of this process on the page that a sidecar and a relay have, as {@code rafthttp demo} does with its
+ * Shows transports of this process on the dashboard that a sidecar and a relay have, as {@code rafthttp demo} does with its
  * members. Any thread.
  */
 public final class ClusterDashboard implements AutoCloseable {
@@ -71,7 +71,7 @@ public final class ClusterDashboard implements AutoCloseable {
         return url;
     }
 
-    /** The metrics that a member's transport needs, so that the page can show it. */
+    /** The metrics that a member's transport needs, so that the dashboard can show it. */
     public TransportMetrics metrics(MemberId member) {
         TransportMetrics told = peer -> new Lanes(member, peer);
         return counts.of(member).and(told);
@@ -111,7 +111,7 @@ public final class ClusterDashboard implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "page of the members " + transports.keySet() + " at " + url;
+        return "dashboard of the members " + transports.keySet() + " at " + url;
     }
 
     /** Reports the lanes from one member to another. */
@@ -135,7 +135,7 @@ public final class ClusterDashboard implements AutoCloseable {
         }
     }
 
-    /** What the page asks for. */
+    /** What the dashboard asks for. */
     private final class Api extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {

@@ -1,4 +1,4 @@
-/** The page of a cluster whose members run in one process. */
+/** The dashboard of a cluster whose members run in one process. */
 @NullMarked
 package dev.rafthttp.admin.dashboard;
 

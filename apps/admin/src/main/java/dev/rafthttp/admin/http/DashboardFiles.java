@@ -15,10 +15,10 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Answers {@code GET /} with the page that shows the cluster, and serves the page's files below {@code /page/}. All other
+ * Answers {@code GET /} with the dashboard that shows the cluster, and serves the dashboard's files below {@code /dashboard/}. All other
  * requests go to the API. Any thread.
  *
- * <p>The files are the same for everybody and hold nothing of this cluster, so they need no token. The page itself asks
+ * <p>The files are the same for everybody and hold nothing of this cluster, so they need no token. The dashboard itself asks
  * the user for the token, and sends it with its requests to the API.
  */
 final class DashboardFiles extends Handler.Wrapper {
@@ -28,12 +28,12 @@ final class DashboardFiles extends Handler.Wrapper {
     private static final String SCRIPT = "text/javascript; charset=utf-8";
     private static final String STYLE = "text/css; charset=utf-8";
 
-    /** What a browser can ask for, and nothing else, so that no path leads out of the page's folder. */
+    /** What a browser can ask for, and nothing else, so that no path leads out of the dashboard's folder. */
     private static final Map<String, File> FILES = Map.ofEntries(
             Map.entry("/", new File(OWN + "index.html", "text/html; charset=utf-8")),
-            Map.entry("/page/icon.svg", new File(OWN + "icon.svg", "image/svg+xml")),
-            Map.entry("/page/page.css", new File(OWN + "page.css", STYLE)),
-            own("page.js"),
+            Map.entry("/dashboard/icon.svg", new File(OWN + "icon.svg", "image/svg+xml")),
+            Map.entry("/dashboard/dashboard.css", new File(OWN + "dashboard.css", STYLE)),
+            own("dashboard.js"),
             own("api.js"),
             own("charts.js"),
             own("dom.js"),
@@ -41,16 +41,16 @@ final class DashboardFiles extends Handler.Wrapper {
             own("picture.js"),
             own("tap.js"),
             own("words.js"),
-            Map.entry("/page/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
-            Map.entry("/page/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
+            Map.entry("/dashboard/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
+            Map.entry("/dashboard/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
 
-    /** How the page learns whether to ask for a token. Otherwise, its first request would be refused and logged. */
+    /** How the dashboard learns whether to ask for a token. Otherwise, its first request would be refused and logged. */
     private static final String NO_TOKEN = "<meta name=\"token\" content=\"none\">";
 
     private static final String TOKEN = "<meta name=\"token\" content=\"needed\">";
 
     /**
-     * The page runs only its own files, and talks only to the server that it came from. No other page can frame it. Text
+     * The dashboard runs only its own files, and talks only to the server that it came from. No other page can frame it. Text
      * cannot become markup, even by accident, because the scripts may not use HTML in strings.
      */
     private static final HttpFields HEADERS = HttpFields.build()
@@ -79,7 +79,7 @@ final class DashboardFiles extends Handler.Wrapper {
     }
 
     private static Map.Entry<String, File> own(String script) {
-        return Map.entry("/page/" + script, new File(OWN + script, SCRIPT));
+        return Map.entry("/dashboard/" + script, new File(OWN + script, SCRIPT));
     }
 
     /** @param needsToken whether the API needs a token */

@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the values of some metrics for a quarter of an hour, so that the page can show charts as soon as it is opened.
+ * Keeps the values of some metrics for a quarter of an hour, so that the dashboard can show charts as soon as it is opened.
  * Its memory is bounded: it has a fixed number of samples, and series beyond a number are left out.
  *
  * <p>A thread of its own takes the samples. Any thread may read. Guarded by its own lock, which is not held while the

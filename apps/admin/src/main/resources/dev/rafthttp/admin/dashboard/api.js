@@ -1,4 +1,4 @@
-// The API of the process that served this page: its documents and its endless answers.
+// The API of the process that served this dashboard: its documents and its endless answers.
 
 const TOKEN = "rafthttp-token";
 const needsToken = document.querySelector('meta[name="token"]').content === "needed";

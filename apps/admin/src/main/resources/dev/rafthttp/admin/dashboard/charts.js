@@ -32,7 +32,7 @@ function swatch(style) {
   return shape("svg", { width: 18, height: 10, "aria-hidden": "true" }, line);
 }
 
-/** One chart. It is made anew when its lines, its width or the colours of the page change. */
+/** One chart. It is made anew when its lines, its width or the colours of the dashboard change. */
 export class Chart {
   #plot;
   #made = "";

@@ -1,4 +1,4 @@
-// Small steps on the page. Text is only written where it has changed, so that a screen reader is not told twice.
+// Small steps on the dashboard. Text is only written where it has changed, so that a screen reader is not told twice.
 
 /** Makes an element with attributes and children. */
 export function element(name, attributes = {}, ...children) {

@@ -74,7 +74,7 @@ function ofRelay(status) {
   };
 }
 
-/** Members that all run in the process that served the page. */
+/** Members that all run in the process that served the dashboard. */
 function ofProcess(status) {
   return {
     form: "process",

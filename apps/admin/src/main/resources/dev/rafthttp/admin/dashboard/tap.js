@@ -4,7 +4,7 @@ import { lines } from "./api.js";
 import { children, element, mark, write } from "./dom.js";
 import { count } from "./words.js";
 
-/** More than that on the page are of no use to anybody. */
+/** More than that on the dashboard are of no use to anybody. */
 const MOST_LINES = 200;
 
 const TYPES = [

@@ -24,9 +24,9 @@ import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the server answers for the page. PageTest shows it in a browser. */
+/** What the server answers for the dashboard. tests/browser shows it in a browser. */
 class DashboardFilesTest {
-    private static final Pattern OWN_FILE = Pattern.compile("(?:src|href)=\"(/page/[^\"]+)\"");
+    private static final Pattern OWN_FILE = Pattern.compile("(?:src|href)=\"(/dashboard/[^\"]+)\"");
     private static final Pattern IMPORT = Pattern.compile("from \"\\.(/[^\"]+)\"");
 
     private final URI url = FreeUrls.next();
@@ -60,25 +60,25 @@ class DashboardFilesTest {
     }
 
     @Test
-    void shouldServeEveryFileThatThePageNeeds() throws Exception {
+    void shouldServeEveryFileThatTheDashboardNeeds() throws Exception {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
             server.start();
 
-            HttpResponse<String> page = ask("GET", "/");
+            HttpResponse<String> dashboard = ask("GET", "/");
 
-            assertThat(page.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
-            assertThat(page.headers().firstValue("Content-Security-Policy"))
+            assertThat(dashboard.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
+            assertThat(dashboard.headers().firstValue("Content-Security-Policy"))
                     .hasValueSatisfying(
                             policy -> assertThat(policy).startsWith("default-src 'none'; script-src 'self';"));
-            assertThat(page.body()).contains("name=\"token\" content=\"none\"");
-            assertThat(paths(OWN_FILE, page.body()))
+            assertThat(dashboard.body()).contains("name=\"token\" content=\"none\"");
+            assertThat(paths(OWN_FILE, dashboard.body()))
                     .hasSizeGreaterThan(4)
                     .allSatisfy(path ->
                             assertThat(ask("GET", path).statusCode()).as(path).isEqualTo(200));
-            assertThat(paths(IMPORT, ask("GET", "/page/page.js").body()))
+            assertThat(paths(IMPORT, ask("GET", "/dashboard/dashboard.js").body()))
                     .hasSizeGreaterThan(4)
                     .allSatisfy(
-                            script -> assertThat(ask("GET", "/page" + script).statusCode())
+                            script -> assertThat(ask("GET", "/dashboard" + script).statusCode())
                                     .as(script)
                                     .isEqualTo(200));
             assertThat(ask("HEAD", "/").body()).isEmpty();
@@ -91,7 +91,7 @@ class DashboardFilesTest {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
             server.start();
 
-            for (String path : List.of("/page/", "/page/Main.class", "/page/..%2f..%2fMain.class", "/index.html")) {
+            for (String path : List.of("/dashboard/", "/dashboard/Main.class", "/dashboard/..%2f..%2fMain.class", "/index.html")) {
                 assertThat(ask("GET", path).statusCode()).as(path).isIn(299, 400);
             }
         }
@@ -106,7 +106,7 @@ class DashboardFilesTest {
             assertThat(ask("GET", "/").body())
                     .contains("name=\"token\" content=\"needed\"")
                     .doesNotContain("s3cret");
-            assertThat(ask("GET", "/page/page.js").statusCode()).isEqualTo(200);
+            assertThat(ask("GET", "/dashboard/dashboard.js").statusCode()).isEqualTo(200);
             assertThat(ask("GET", "/v1/status").statusCode()).isEqualTo(401);
         }
     }

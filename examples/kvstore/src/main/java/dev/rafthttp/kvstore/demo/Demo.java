@@ -81,7 +81,7 @@ final class Demo {
         cluster.kvUrls()
                 .forEach(
                         (id, url) -> out.println("keys of member " + id + " at " + url + KvServer.KEYS_PATH + "{key}"));
-        cluster.pageUrl().ifPresent(url -> out.println("page of all members at " + url + "/"));
+        cluster.dashboardUrl().ifPresent(url -> out.println("dashboard of all members at " + url + "/"));
         out.println(options.writers() + " writers, " + options.duration().toSeconds() + " s, seed " + options.seed());
         leader(cluster);
 

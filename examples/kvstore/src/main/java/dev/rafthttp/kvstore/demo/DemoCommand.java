@@ -72,7 +72,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--keep",
             description = "keep the members running until Ctrl-C; each of them answers PUT and GET /kv/{key}, and a web"
-                    + " page shows them")
+                    + " dashboard shows them")
     private boolean keep;
 
     @Option(

@@ -44,13 +44,13 @@ public final class KvCluster implements AutoCloseable {
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
-    private final Optional<ClusterDashboard> page;
+    private final Optional<ClusterDashboard> dashboard;
     private int installsOfTheKilled;
 
     /**
      * @param size how many members. Their names are 1, 2, 3…
      * @param seed the seed of the random election timeouts
-     * @param serving whether each member also serves its keys over HTTP, and a web page shows all members
+     * @param serving whether each member also serves its keys over HTTP, and a dashboard shows all members
      */
     public KvCluster(int size, TransportFactory transports, long seed, boolean serving) {
         List<MemberId> members =
@@ -59,7 +59,7 @@ public final class KvCluster implements AutoCloseable {
         this.group = RaftGroup.of(CLUSTER, members);
         this.peerUrls = urls(members, free.subList(0, size));
         this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
-        this.page = serving ? Optional.of(new ClusterDashboard(free.get(2 * size), CLUSTER)) : Optional.empty();
+        this.dashboard = serving ? Optional.of(new ClusterDashboard(free.get(2 * size), CLUSTER)) : Optional.empty();
         this.transports = transports;
         this.random = new Random(seed);
         members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
@@ -83,14 +83,14 @@ public final class KvCluster implements AutoCloseable {
         return Collections.unmodifiableSortedMap(kvUrls);
     }
 
-    /** The URL of the page that shows the members, if there is one. */
-    public Optional<URI> pageUrl() {
-        return page.map(ClusterDashboard::url);
+    /** The URL of the dashboard that shows the members, if there is one. */
+    public Optional<URI> dashboardUrl() {
+        return dashboard.map(ClusterDashboard::url);
     }
 
     /** Starts every member. */
     public void start() {
-        page.ifPresent(ClusterDashboard::start);
+        dashboard.ifPresent(ClusterDashboard::start);
         group.members().forEach(this::startMember);
     }
 
@@ -135,7 +135,7 @@ public final class KvCluster implements AutoCloseable {
         running.values().forEach(KvNode::close);
         running.keySet().forEach(this::stopServing);
         running.clear();
-        page.ifPresent(ClusterDashboard::close);
+        dashboard.ifPresent(ClusterDashboard::close);
     }
 
     private KvNode startMember(MemberId id) {
@@ -164,9 +164,9 @@ public final class KvCluster implements AutoCloseable {
         TransportConfig config =
                 TransportConfig.builder(id, CLUSTER).peerUrls(List.of(own)).build();
         RaftTransport transport = transports.create(
-                config, callback, page.map(shown -> shown.metrics(id)).orElse(TransportMetrics.NONE), own.getPort());
-        page.ifPresent(shown -> shown.show(id, transport));
-        return new TransportLink(transport, others, message -> page.ifPresent(shown -> shown.sent(message)));
+                config, callback, dashboard.map(shown -> shown.metrics(id)).orElse(TransportMetrics.NONE), own.getPort());
+        dashboard.ifPresent(shown -> shown.show(id, transport));
+        return new TransportLink(transport, others, message -> dashboard.ifPresent(shown -> shown.sent(message)));
     }
 
     private void stopServing(MemberId id) {

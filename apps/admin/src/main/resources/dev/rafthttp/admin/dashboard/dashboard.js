@@ -1,4 +1,4 @@
-// The page at "/": it shows the status, and asks for it again after each event and every second.
+// The dashboard at "/": it shows the status, and asks for it again after each event and every second.
 
 import { NoToken, document_, events, useToken } from "./api.js";
 import { Chart } from "./charts.js";
@@ -25,7 +25,7 @@ let seen = ALL_EVENTS;
 let lastAnswer;
 let first;
 
-// What the page shows.
+// What the dashboard shows.
 
 function plural(number, one, many) {
   return number === 1 ? one : many.replace("#", count(number));
@@ -304,7 +304,7 @@ function live(state, word) {
 
 // How it stays current.
 
-/** Ends when the page is hidden, or has to begin anew. */
+/** Ends when the dashboard is hidden, or has to begin anew. */
 let watching;
 
 async function refresh() {
