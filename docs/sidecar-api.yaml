@@ -308,9 +308,9 @@ paths:
   /v1/snapshots:
     post:
       operationId: sendSnapshot
-      summary: Send a snapshot with its database to a peer.
+      summary: Send a snapshot with its data to a peer.
       description: |
-        The body is one frame with a message of type MsgSnap, and then the database, up to the end. It is read as fast as the peer
+        The body is one frame with a message of type MsgSnap, and then the snapshot data, up to the end. It is read as fast as the peer
         takes it. The ID is `PEER-TERM-INDEX`. `snapshot-progress` events report the progress, once per second, and the end.
       requestBody:
         required: true
@@ -358,7 +358,7 @@ paths:
                     type: string
         "503":
           description: |
-            8 databases are being sent already, the sidecar is closing, or the heap has no room for the message. The rest of the
+            8 snapshots are being sent already, the sidecar is closing, or the heap has no room for the message. The rest of the
             body was not read.
           headers:
             Retry-After:
@@ -384,28 +384,28 @@ paths:
         schema:
           $ref: "#/components/schemas/Decimal"
     get:
-      operationId: getDatabase
-      summary: Get the database of a received MsgSnap, by the term and index in its metadata.
+      operationId: getSnapshotData
+      summary: Get the snapshot data of a received MsgSnap, by the term and index in its metadata.
       description: |
-        A later database of the same term and index replaces this one at once. A response that has begun continues with the earlier
+        Later snapshot data of the same term and index replaces this one at once. A response that has begun continues with the earlier
         one. The `ETag` is strong, for `If-Range` and `If-None-Match`. A request for several ranges is answered with the whole.
       parameters:
         - $ref: "#/components/parameters/Range"
         - name: If-Range
           in: header
-          description: Answer with the range only if the database has this `ETag`, otherwise with the whole.
+          description: Answer with the range only if the snapshot data has this `ETag`, otherwise with the whole.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: Answer 304 if the database has one of these `ETag`s.
+          description: Answer 304 if the snapshot data has one of these `ETag`s.
           schema:
             type: string
         - $ref: "#/components/parameters/IfModifiedSince"
         - $ref: "#/components/parameters/IfUnmodifiedSince"
       responses:
         "200":
-          $ref: "#/components/responses/Database"
+          $ref: "#/components/responses/SnapshotData"
         "206":
           $ref: "#/components/responses/Range"
         "304":
@@ -423,7 +423,7 @@ paths:
         "412":
           $ref: "#/components/responses/Error"
         "416":
-          description: The range is outside of the database.
+          description: The range is outside of the snapshot data.
           headers:
             Content-Range:
               required: true
@@ -435,7 +435,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Error"
     head:
-      operationId: headDatabase
+      operationId: headSnapshotData
       summary: The response of GET, without the body.
       parameters:
         - $ref: "#/components/parameters/Range"
@@ -463,11 +463,11 @@ paths:
         "416":
           $ref: "#/components/responses/NoBody"
     delete:
-      operationId: deleteDatabase
-      summary: Delete a database. One that arrived several times must be deleted as often.
+      operationId: deleteSnapshotData
+      summary: Delete snapshot data. Data that arrived several times must be deleted as often.
       responses:
         "204":
-          description: The database is deleted.
+          description: The snapshot data is deleted.
         "400":
           $ref: "#/components/responses/Error"
         "401":
@@ -1004,15 +1004,15 @@ components:
                 type: array
                 items:
                   $ref: "#/components/schemas/Id"
-    Database:
-      description: The database.
+    SnapshotData:
+      description: The snapshot data.
       content:
         application/octet-stream:
           schema:
             type: string
             format: binary
     Range:
-      description: A range of the database.
+      description: A range of the snapshot data.
       content:
         application/octet-stream:
           schema:
@@ -1543,11 +1543,11 @@ components:
             state:
               enum: [sending, finished, failed]
             bytes:
-              description: How much of the database has been sent.
+              description: How much of the snapshot data has been sent.
               allOf:
                 - $ref: "#/components/schemas/Count"
             totalBytes:
-              description: The length of the database, if the node's request told the length of its body.
+              description: The length of the snapshot data, if the node's request told the length of its body.
               allOf:
                 - $ref: "#/components/schemas/Count"
             error:
@@ -1684,7 +1684,7 @@ components:
         refused:
           description: |
             The requests to this API that were refused, by the status of the response: those without the token or from a web
-            page, and messages and databases that are not taken.
+            page, and messages and snapshots that are not taken.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"

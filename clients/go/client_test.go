@@ -87,17 +87,17 @@ func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 			expect(t, p.posted, "3 snapshot")
 			p.breakPost()
 		}, false},
-		"with a database, and the peer takes it": {func(t *testing.T, p *played, c *Client[letter]) {
+		"with data, and the peer takes it": {func(t *testing.T, p *played, c *Client[letter]) {
 			post(t, c, 202)
 			expect(t, p.snapshots, "3 snapshot")
 			expect(t, p.snapshots, "database")
 			p.events <- finish
 		}, true},
-		"with a database, and the sidecar has no room": {func(t *testing.T, p *played, c *Client[letter]) {
+		"with data, and the sidecar has no room": {func(t *testing.T, p *played, c *Client[letter]) {
 			p.snapshotStatus = 503
 			post(t, c, 503)
 		}, false},
-		"with a database, and the sidecar is started again": {func(t *testing.T, p *played, c *Client[letter]) {
+		"with data, and the sidecar is started again": {func(t *testing.T, p *played, c *Client[letter]) {
 			post(t, c, 202)
 			p.restart("second")
 		}, false},

@@ -86,7 +86,7 @@ func (c *Client[M]) happened(name string, data event) {
 		c.reports.snapshotEnded(uint64(data.Peer), data.Status == "finish")
 	case "missed":
 		// The end of a snapshot may be among the events that are no longer kept.
-		c.reports.snapshotsLost(asMessage, withDatabase)
+		c.reports.snapshotsLost(asMessage, withData)
 	case "member-removed":
 		c.stop(&RemovedError{ToldBy: uint64(data.ToldBy), Reason: data.Reason})
 	}
@@ -102,7 +102,7 @@ func (c *Client[M]) begun(run string) {
 		close(c.events.began)
 	} else {
 		c.log.Info("the sidecar was started again", "run", run, "former run", c.events.run)
-		c.reports.snapshotsLost(asMessage, withDatabase)
+		c.reports.snapshotsLost(asMessage, withData)
 	}
 	c.events.run = run
 	// Those that were set before this may have gone to a run that ended.

@@ -10,7 +10,7 @@ type way int
 
 const (
 	asMessage way = iota
-	withDatabase
+	withData
 )
 
 // reports has what Raft must still be told. Raft may be busy, and those who report must not wait for it.

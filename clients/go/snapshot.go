@@ -12,19 +12,19 @@ import (
 
 const snapshotsPath = "/v1/snapshots"
 
-// SendSnapshot sends a MsgSnap with a database that is too large for a message. It returns when the sidecar has read the whole
-// database, which it does as fast as the peer takes it. Whatever happens, Raft gets exactly one ReportSnapshot.
-func (c *Client[M]) SendSnapshot(ctx context.Context, message M, database io.Reader) error {
+// SendSnapshot sends a MsgSnap with data that is too large for a message. It returns when the sidecar has read the whole
+// snapshot data, which it does as fast as the peer takes it. Whatever happens, Raft gets exactly one ReportSnapshot.
+func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io.Reader) error {
 	description := c.codec.Describe(message)
 	if !description.IsSnapshot {
 		return errors.New("the message is no MsgSnap")
 	}
-	c.reports.snapshotBegan(description.To, withDatabase)
+	c.reports.snapshotBegan(description.To, withData)
 	data, err := c.codec.Marshal(message)
 	if err == nil {
 		frame := append(binary.BigEndian.AppendUint64(nil, uint64(len(data))), data...)
 		var answer *http.Response
-		if answer, err = c.api.do(ctx, http.MethodPost, snapshotsPath, io.MultiReader(bytes.NewReader(frame), database)); err == nil {
+		if answer, err = c.api.do(ctx, http.MethodPost, snapshotsPath, io.MultiReader(bytes.NewReader(frame), snapshotData)); err == nil {
 			answer.Body.Close()
 			return nil
 		}
@@ -38,8 +38,8 @@ func (c *Client[M]) SendSnapshot(ctx context.Context, message M, database io.Rea
 	return err
 }
 
-// ReceiveSnapshot gives take the database that came with a MsgSnap, and then deletes it from the sidecar. Call it once for each
-// MsgSnap that came with a database. If take fails, the database stays, and can be received again.
+// ReceiveSnapshot gives take the snapshot data that came with a MsgSnap, and then deletes it from the sidecar. Call it once for each
+// MsgSnap that came with snapshot data. If take fails, the snapshot data stays, and can be received again.
 //
 // term and index are those of the snapshot's metadata.
 func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, take func(io.Reader) error) error {

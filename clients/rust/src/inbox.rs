@@ -19,7 +19,7 @@ const MAX_PROPOSALS: usize = 1024;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Way {
     AsMessage,
-    WithDatabase,
+    WithData,
 }
 
 pub(crate) struct Inbox {

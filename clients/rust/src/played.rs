@@ -139,7 +139,7 @@ impl Script {
             }
             "POST /v1/snapshots" => {
                 let message = body.message(&mut request).unwrap();
-                let database = String::from_utf8(body.rest(&mut request)).unwrap();
+                let data = String::from_utf8(body.rest(&mut request)).unwrap();
                 self.tell(format!("snapshot {message} {database}"));
                 respond(&mut request, *self.snapshot.lock().unwrap(), b"");
             }

@@ -1,4 +1,4 @@
-//! Databases that are too large for a message.
+//! Snapshot data that is too large for a message.
 
 use std::error::Error as AnyError;
 use std::future::Future;
@@ -29,23 +29,23 @@ const CHUNKS: usize = 4;
 type Chunk = io::Result<Bytes>;
 
 impl Client {
-    /// Sends a MsgSnapshot with a database that is too large for a message.
+    /// Sends a MsgSnapshot with data that is too large for a message.
     ///
-    /// It returns when the sidecar has read the whole database, which it does as fast as the peer takes it. Whatever happens, the
+    /// It returns when the sidecar has read the whole snapshot data, which it does as fast as the peer takes it. Whatever happens, the
     /// node gets exactly one report of how the snapshot has ended. Do not call it on the node's thread, nor on one that runs
     /// asynchronous tasks.
-    pub fn send_snapshot(&self, message: &Message, mut database: impl Read) -> Result<(), Error> {
+    pub fn send_snapshot(&self, message: &Message, mut data: impl Read) -> Result<(), Error> {
         let letter = Letter::to(message);
         if !letter.is_snapshot {
             return Err(io::Error::other("the message is no MsgSnapshot").into());
         }
-        self.links.inbox.snapshot_began(letter.to, Way::WithDatabase);
+        self.links.inbox.snapshot_began(letter.to, Way::WithData);
         let (chunks, body) = mpsc::channel(CHUNKS);
         let answer =
             self.spawn(
                 |links| async move { links.api.request(Method::POST, SNAPSHOTS, &[], Posted(body)).await.map(drop) },
             );
-        let written = write(message, &mut database, &chunks);
+        let written = write(message, &mut data, &chunks);
         drop(chunks);
         let answer = wait(answer);
         // If the peer has not taken it, that is an event too.
@@ -56,10 +56,10 @@ impl Client {
         answer
     }
 
-    /// Gives `take` the database that came with a MsgSnapshot, and then deletes it from the sidecar.
+    /// Gives `take` the snapshot data that came with a MsgSnapshot, and then deletes it from the sidecar.
     ///
-    /// Call it once for each MsgSnapshot that came with a database. `term` and `index` are those of the snapshot's metadata. If
-    /// `take` fails, the database stays, and can be received again. Do not call it on a thread that runs asynchronous tasks.
+    /// Call it once for each MsgSnapshot that came with snapshot data. `term` and `index` are those of the snapshot's metadata. If
+    /// `take` fails, the snapshot data stays, and can be received again. Do not call it on a thread that runs asynchronous tasks.
     pub fn receive_snapshot<T>(
         &self,
         term: u64,
@@ -108,8 +108,8 @@ fn wait<T>(answer: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
     answer.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
-/// Writes a frame with the message, and after it the database. If nobody reads any more, the response of the sidecar says why.
-fn write(message: &Message, database: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
+/// Writes a frame with the message, and after it the snapshot data. If nobody reads any more, the response of the sidecar says why.
+fn write(message: &Message, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
     let message = message.write_to_bytes().map_err(io::Error::other)?;
     let mut frame = Vec::with_capacity(size_of::<u64>() + message.len());
     frame.put_u64(message.len() as u64);
@@ -117,7 +117,7 @@ fn write(message: &Message, database: &mut impl Read, chunks: &mpsc::Sender<Chun
     let mut chunk = Bytes::from(frame);
     while chunks.blocking_send(Ok(chunk.clone())).is_ok() && !chunk.is_empty() {
         let mut read = Vec::with_capacity(CHUNK_BYTES);
-        database.take(CHUNK_BYTES as u64).read_to_end(&mut read)?;
+        data.take(CHUNK_BYTES as u64).read_to_end(&mut read)?;
         chunk = read.into();
     }
     Ok(())
@@ -134,7 +134,7 @@ impl Body for Posted {
         Poll::Ready(match ready!(self.0.poll_recv(context)) {
             Some(Ok(chunk)) if chunk.is_empty() => None,
             Some(chunk) => Some(chunk.map(Frame::data).map_err(Into::into)),
-            None => Some(Err("the database was not read to its end".into())),
+            None => Some(Err("the snapshot data was not read to its end".into())),
         })
     }
 }

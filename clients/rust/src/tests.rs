@@ -200,7 +200,7 @@ fn a_snapshot_as_a_message_ends_once() {
 }
 
 #[test]
-fn a_snapshot_with_a_database_ends_once() {
+fn a_snapshot_with_data_ends_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
     end_snapshot(
         |played, tested| {
@@ -243,10 +243,10 @@ impl Read for Unreadable {
 }
 
 #[test]
-fn a_received_database_is_deleted_when_all_of_it_was_taken() {
+fn received_data_is_deleted_when_all_of_it_was_taken() {
     let played = Played::start();
     let tested = Tested::start(&played);
-    let receive = || tested.client.receive_snapshot(7, 1200, |database| io::read_to_string(database));
+    let receive = || tested.client.receive_snapshot(7, 1200, |data| io::read_to_string(data));
     *played.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 9";
     assert!(matches!(receive(), Err(Error::Io(_))));
     *played.script.snapshot.lock().unwrap() = "404 Not Found";
@@ -359,13 +359,13 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
     }
     sender.expect("snapshot 2 Finish");
 
-    let (snapshot, database) = (full(MessageType::MsgSnapshot, 9), vec![b'x'; 3 << 20]);
-    sender.client.send_snapshot(&snapshot, &database[..]).unwrap();
+    let (snapshot, data) = (full(MessageType::MsgSnapshot, 9), vec![b'x'; 3 << 20]);
+    sender.client.send_snapshot(&snapshot, &data[..]).unwrap();
     assert_eq!(receive(), snapshot);
-    let received = receiver.client.receive_snapshot(7, 9, |database| {
+    let received = receiver.client.receive_snapshot(7, 9, |data| {
         let mut bytes = Vec::new();
-        database.read_to_end(&mut bytes).map(|_| bytes)
+        data.read_to_end(&mut bytes).map(|_| bytes)
     });
-    assert!(received.unwrap() == database);
+    assert!(received.unwrap() == data);
     sender.expect("snapshot 2 Finish");
 }

@@ -93,7 +93,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldTellTheDatabasesSizeWhenTheCaptureIsASnapshot() {
+    void shouldTellTheSnapshotDataSizeWhenTheCaptureIsASnapshot() {
         int status = run(
                 "decode",
                 "--stream=snapshot",
@@ -103,7 +103,7 @@ class DecodeTest {
         assertThat(status).isZero();
         assertThat(outLines()).hasSize(2);
         assertThat(outLines().get(0)).contains("\"type\":\"MsgSnap\"", "\"index\":\"100001\"");
-        assertThat(outLines().get(1)).isEqualTo("{\"offset\":94,\"bytes\":307205,\"database\":true}");
+        assertThat(outLines().get(1)).isEqualTo("{\"offset\":94,\"bytes\":307205,\"snapshotData\":true}");
     }
 
     @Test

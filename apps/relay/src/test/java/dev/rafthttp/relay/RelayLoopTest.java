@@ -75,10 +75,10 @@ class RelayLoopTest {
     @Test
     void shouldBeHeardToSayThatThereIsALoopWhenTheWholeSnapshotIsWrittenFirst() {
         String via = viaOfTheRelay();
-        byte[] database = new byte[64 << 20];
+        byte[] snapshotData = new byte[64 << 20];
         assertLoop(
-                "POST /raft/snapshot HTTP/1.1\nHost: a\nVia: " + via + "\nContent-Length: " + database.length + "\n\n",
-                database);
+                "POST /raft/snapshot HTTP/1.1\nHost: a\nVia: " + via + "\nContent-Length: " + snapshotData.length + "\n\n",
+                snapshotData);
     }
 
     private String viaOfTheRelay() {

@@ -159,7 +159,7 @@ class SnapshotTest extends RelayFixture {
     /** A client that writes all of its request before it reads. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldBeHeardToPassARefusalOnWhenTheWholeDatabaseIsWrittenFirst(boolean memberHangsUp) {
+    void shouldBeHeardToPassARefusalOnWhenTheWholeSnapshotDataIsWrittenFirst(boolean memberHangsUp) {
         byte[] piece = new byte[1 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
@@ -268,7 +268,7 @@ class SnapshotTest extends RelayFixture {
     }
 
     @Test
-    void shouldBeHeardToRefuseASnapshotWhenTheWholeDatabaseIsWrittenFirst() {
+    void shouldBeHeardToRefuseASnapshotWhenTheWholeSnapshotDataIsWrittenFirst() {
         byte[] toC = MESSAGE.toBuilder().setTo(Relays.C.value()).build().toByteArray();
         byte[] piece = new byte[1 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {

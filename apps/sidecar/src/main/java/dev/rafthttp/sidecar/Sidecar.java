@@ -67,7 +67,7 @@ public final class Sidecar implements Service {
     private final Tap tap;
     private final PrometheusMetrics metrics = new PrometheusMetrics();
     private final EventsApi events;
-    private final ReceivedSnapshots databases;
+    private final ReceivedSnapshots snapshotStore;
     private final Peers peers;
     private final JettyRaftTransport transport;
     private final Outgoing outgoing;
@@ -103,7 +103,7 @@ public final class Sidecar implements Service {
         Optional<NodeFaults> nodeFaults = faults.map(NodeFaults::new);
         NodeCallback node = new NodeCallback(
                 nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put), removed, told, tap, errors);
-        databases = new ReceivedSnapshots(
+        snapshotStore = new ReceivedSnapshots(
                 orReleased(() -> new FileSnapshotStore(
                         folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
                         options.limits().snapshotBytes())),
@@ -129,7 +129,7 @@ public final class Sidecar implements Service {
         link = options.callback()
                 .<NodeLink>map(url -> new CallbackPoster(url, options.token(), options.callbackCa(), inbox))
                 .orElseGet(() -> new Readers(inbox));
-        SnapshotsApi snapshots = new SnapshotsApi(transport, outgoing, told, databases);
+        SnapshotsApi snapshots = new SnapshotsApi(transport, outgoing, told, snapshotStore);
         drain = new Drain(transport, inbox, link, snapshots);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
@@ -188,7 +188,7 @@ public final class Sidecar implements Service {
     private JettyRaftTransport transport(TransportConfig config, NodeCallback node) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(config, node)
                 .metrics(metrics.of(options.member()).and(node.metrics()))
-                .snapshotReceiver(databases)
+                .snapshotReceiver(snapshotStore)
                 .receiveBytes(options.limits().heap().receiveBytes());
         for (URI url : options.listenPeers()) {
             UrlHost host = UrlHost.of(url);

@@ -34,7 +34,7 @@ import java.util.Optional;
  * @param callback the URL to which received messages are posted; empty if the node reads them
  * @param callbackCa the CA that must have issued the certificate of an https callback; empty for the CAs that the JVM
  *     trusts
- * @param snapshotDir the folder for received databases
+ * @param snapshotDir the folder for received snapshot data
  * @param stateDir the folder for peers that were changed at run time
  * @param grace how long the sidecar may take to stop
  * @param limits what messages and senders may take

@@ -319,27 +319,27 @@ class ApiDocumentTest extends SidecarFixture {
         // What a peer would have left here.
         Files.write(
                 folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
-        String database = "/v1/snapshots/{term}-{index}";
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
+        String snapshotData = "/v1/snapshots/{term}-{index}";
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
                 .isEqualTo(206);
-        assertThat(exercise("head " + database, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
+        assertThat(exercise("head " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
                 .isEqualTo(200);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
                 .isEqualTo(416);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "If-None-Match", "*"))
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-None-Match", "*"))
                 .isEqualTo(304);
         String past = "Sun, 06 Nov 1994 08:49:37 GMT";
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
                 .isEqualTo(412);
         String future = "Thu, 06 Nov 2098 08:49:37 GMT";
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
                 .isEqualTo(304);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-8")).isEqualTo(404);
-        assertThat(exercise("get " + database, "/v1/snapshots/1")).isEqualTo(400);
-        assertThat(exercise("delete " + database, "/v1/snapshots/1-9")).isEqualTo(204);
-        assertThat(exercise("delete " + database, "/v1/snapshots/1-9")).isEqualTo(404);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-8")).isEqualTo(404);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1")).isEqualTo(400);
+        assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(204);
+        assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(404);
     }
 
     @Test

@@ -159,8 +159,8 @@ class NodeHttpTest extends SidecarFixture {
     @Test
     void shouldAnswerConditionsAndRangesWithoutABodyThatIsNotThere() throws Exception {
         a();
-        Path database = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
-        Files.write(database, new byte[100]);
+        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Files.write(snapshotData, new byte[100]);
         String path = "/v1/snapshots/1-9";
         String modified = ask("HEAD", path, new byte[0])
                 .headers()

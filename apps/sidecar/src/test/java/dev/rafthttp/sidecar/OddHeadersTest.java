@@ -15,8 +15,8 @@ class OddHeadersTest extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {
         a();
-        Path database = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
-        Files.write(database, new byte[100]);
+        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Files.write(snapshotData, new byte[100]);
     }
 
     @ParameterizedTest

@@ -33,14 +33,14 @@ class SidecarClientTest extends SidecarFixture {
 
     private final RecordingCallback raftA = new RecordingCallback();
     private final RecordingCallback raftB = new RecordingCallback();
-    private final byte[] database = new byte[3 << 20];
+    private final byte[] snapshotData = new byte[3 << 20];
     private Sidecar sidecarA;
     private SidecarClient a;
     private SidecarClient b;
 
     @BeforeEach
     void start() throws IOException {
-        new Random(20261130).nextBytes(database);
+        new Random(20261130).nextBytes(snapshotData);
         TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "secret\n"));
         sidecarA = a();
         start(Sidecars.options(
@@ -65,13 +65,13 @@ class SidecarClientTest extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryADatabaseAndTellItsEndWhenASnapshotIsSent() throws Exception {
-        a.sendSnapshot(snapshot(Sidecars.B), new ByteArrayInputStream(database));
+    void shouldCarrySnapshotDataAndTellItsEndWhenASnapshotIsSent() throws Exception {
+        a.sendSnapshot(snapshot(Sidecars.B), new ByteArrayInputStream(snapshotData));
 
         await().until(() -> raftB.processed().size() == 1);
         assertThat(raftB.processed()).containsExactly(snapshot(Sidecars.B));
         try (InputStream received = b.readSnapshot(7, 1200)) {
-            assertThat(received.readAllBytes()).isEqualTo(database);
+            assertThat(received.readAllBytes()).isEqualTo(snapshotData);
         }
         await().until(() -> !raftA.snapshots().isEmpty());
         assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
@@ -85,7 +85,7 @@ class SidecarClientTest extends SidecarFixture {
 
     @Test
     void shouldSayWhyAndTellOfNoEndWhenASnapshotIsToNobody() {
-        assertThatThrownBy(() -> a.sendSnapshot(snapshot(MemberId.parse("c")), new ByteArrayInputStream(database)))
+        assertThatThrownBy(() -> a.sendSnapshot(snapshot(MemberId.parse("c")), new ByteArrayInputStream(snapshotData)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("it answered 404")
                 .hasMessageContaining("unknown_peer");

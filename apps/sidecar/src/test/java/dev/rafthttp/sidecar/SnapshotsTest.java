@@ -33,10 +33,10 @@ import org.junit.jupiter.api.Test;
 
 /** {@code /v1/snapshots}, over real loopback HTTP: what the node of a sends, the node of b gets. */
 class SnapshotsTest extends SidecarFixture {
-    private final byte[] database = new byte[3 << 20];
+    private final byte[] snapshotData = new byte[3 << 20];
 
     SnapshotsTest() {
-        new Random(20261125).nextBytes(database);
+        new Random(20261125).nextBytes(snapshotData);
     }
 
     private static Message snapshot(long index) {
@@ -68,18 +68,18 @@ class SnapshotsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryTheDatabaseAndThenGiveTheMessageToTheNode() throws Exception {
+    void shouldCarryTheSnapshotDataAndThenGiveTheMessageToTheNode() throws Exception {
         a();
         b(Optional.empty());
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
         DataInputStream in = read();
 
-        HttpResponse<String> response = send(snapshot(1200), database);
+        HttpResponse<String> response = send(snapshot(1200), snapshotData);
 
         assertThat(response.statusCode()).isEqualTo(202);
         assertThat(json(response).get("id").getAsString()).isEqualTo("b-1-1200");
         assertThat(next(in)).isEqualTo(snapshot(1200));
-        assertThat(fetch("GET", "1-1200").body()).isEqualTo(database);
+        assertThat(fetch("GET", "1-1200").body()).isEqualTo(snapshotData);
         String line = events.readLine();
         while (!line.contains("finish")) {
             line = events.readLine();
@@ -88,21 +88,21 @@ class SnapshotsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryTheDatabaseWhenTheBodyHasALength() throws Exception {
+    void shouldCarryTheSnapshotDataWhenTheBodyHasALength() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
         URI url = nodeA.resolve("/v1/snapshots");
 
-        HttpResponse<String> response = ask("POST", url, "application/octet-stream", body(snapshot(20), database));
+        HttpResponse<String> response = ask("POST", url, "application/octet-stream", body(snapshot(20), snapshotData));
 
         assertThat(response.statusCode()).isEqualTo(202);
         assertThat(next(in)).isEqualTo(snapshot(20));
-        assertThat(fetch("GET", "1-20").body()).isEqualTo(database);
+        assertThat(fetch("GET", "1-20").body()).isEqualTo(snapshotData);
     }
 
     @Test
-    void shouldCarryTheDatabaseWhenTheSenderWaitsForContinue() throws Exception {
+    void shouldCarryTheSnapshotDataWhenTheSenderWaitsForContinue() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -111,33 +111,33 @@ class SnapshotsTest extends SidecarFixture {
                 HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
                         .timeout(LIMIT)
                         .expectContinue(true)
-                        .POST(BodyPublishers.ofByteArray(body(snapshot(21), database)))
+                        .POST(BodyPublishers.ofByteArray(body(snapshot(21), snapshotData)))
                         .build(),
                 BodyHandlers.ofString());
 
         assertThat(response.statusCode()).isEqualTo(202);
         assertThat(next(in)).isEqualTo(snapshot(21));
-        assertThat(fetch("GET", "1-21").body()).isEqualTo(database);
+        assertThat(fetch("GET", "1-21").body()).isEqualTo(snapshotData);
     }
 
     @Test
-    void shouldCarryTheDatabaseWhenTheSenderSpeaksHttp10() throws Exception {
+    void shouldCarryTheSnapshotDataWhenTheSenderSpeaksHttp10() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
-        byte[] body = body(snapshot(22), database);
+        byte[] body = body(snapshot(22), snapshotData);
 
         String response = raw("POST /v1/snapshots HTTP/1.0\r\nContent-Length: " + body.length + "\r\n\r\n", body);
 
         assertThat(response).startsWith("HTTP/1.1 202").contains("b-1-22");
         assertThat(next(in)).isEqualTo(snapshot(22));
-        assertThat(fetch("GET", "1-22").body()).isEqualTo(database);
+        assertThat(fetch("GET", "1-22").body()).isEqualTo(snapshotData);
     }
 
     @Test
     void shouldRefuseALengthThatEndsWithinTheMessage() throws Exception {
         a();
-        byte[] body = body(snapshot(23), database);
+        byte[] body = body(snapshot(23), snapshotData);
 
         String response = raw(
                 "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nContent-Length: 11\r\n\r\n",
@@ -154,7 +154,7 @@ class SnapshotsTest extends SidecarFixture {
         a();
         b(Optional.empty());
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
-        byte[] body = body(snapshot(24), database);
+        byte[] body = body(snapshot(24), snapshotData);
 
         raw(
                 "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + (body.length + 1) + "\r\n\r\n",
@@ -188,26 +188,26 @@ class SnapshotsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldGiveARangeOfTheDatabaseAndForgetItWhenItIsDeleted() throws Exception {
+    void shouldGiveARangeOfTheSnapshotDataAndForgetItWhenItIsDeleted() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
-        send(snapshot(5), database);
-        // The database is stored by then; the response comes when it has been read.
+        send(snapshot(5), snapshotData);
+        // The snapshot data is stored by then; the response comes when it has been read.
         next(in);
 
         HttpResponse<byte[]> range = fetch("GET", "1-5", "Range", "bytes=1000000-1000099");
 
         assertThat(range.statusCode()).isEqualTo(206);
-        assertThat(range.body()).isEqualTo(Arrays.copyOfRange(database, 1_000_000, 1_000_100));
-        assertThat(range.headers().firstValue("Content-Range")).contains("bytes 1000000-1000099/" + database.length);
+        assertThat(range.body()).isEqualTo(Arrays.copyOfRange(snapshotData, 1_000_000, 1_000_100));
+        assertThat(range.headers().firstValue("Content-Range")).contains("bytes 1000000-1000099/" + snapshotData.length);
         assertThat(fetch("GET", "1-5", "Range", "bytes=9999999-").statusCode()).isEqualTo(416);
         assertThat(fetch("DELETE", "1-5").statusCode()).isEqualTo(204);
         assertThat(fetch("GET", "1-5").statusCode()).isEqualTo(404);
     }
 
     @Test
-    void shouldGiveTheLaterDatabaseAtOnceAndLetReadersFinishTheFormer() throws Exception {
+    void shouldGiveTheLaterSnapshotDataAtOnceAndLetReadersFinishTheFormer() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -251,31 +251,31 @@ class SnapshotsTest extends SidecarFixture {
         a();
         b(Optional.empty());
         DataInputStream in = read();
-        send(snapshot(41), database);
+        send(snapshot(41), snapshotData);
         next(in);
 
         HttpResponse<byte[]> response = fetch("GET", "1-41", "Range", "bytes=0-9,20-29");
 
         assertThat(response.statusCode()).isEqualTo(200);
-        assertThat(response.body()).isEqualTo(database);
+        assertThat(response.body()).isEqualTo(snapshotData);
         HttpResponse<byte[]> head = fetch("HEAD", "1-41");
         assertThat(head.statusCode()).isEqualTo(200);
-        assertThat(head.headers().firstValueAsLong("Content-Length")).hasValue(database.length);
+        assertThat(head.headers().firstValueAsLong("Content-Length")).hasValue(snapshotData.length);
         assertThat(head.headers().firstValue("Content-Type")).contains("application/octet-stream");
     }
 
     @Test
-    void shouldKeepADatabaseUntilItIsDeletedAsOftenAsItCame() throws Exception {
+    void shouldKeepSnapshotDataUntilItIsDeletedAsOftenAsItCame() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
-        send(snapshot(42), database);
-        send(snapshot(42), database);
+        send(snapshot(42), snapshotData);
+        send(snapshot(42), snapshotData);
         next(in);
         next(in);
 
         assertThat(fetch("DELETE", "1-42").statusCode()).isEqualTo(204);
-        assertThat(fetch("GET", "1-42").body()).isEqualTo(database);
+        assertThat(fetch("GET", "1-42").body()).isEqualTo(snapshotData);
         assertThat(fetch("DELETE", "1-42").statusCode()).isEqualTo(204);
         assertThat(fetch("GET", "1-42").statusCode()).isEqualTo(404);
         assertThat(fetch("DELETE", "1-42").statusCode()).isEqualTo(404);
@@ -288,7 +288,7 @@ class SnapshotsTest extends SidecarFixture {
         BufferedReader sent = lines(nodeA.resolve("/v1/tap"));
         BufferedReader come = lines(nodeB.resolve("/v1/tap"));
 
-        send(snapshot(43), database);
+        send(snapshot(43), snapshotData);
 
         assertThat(sent.readLine()).contains("MsgSnap").contains("a → b");
         assertThat(come.readLine()).contains("MsgSnap").contains("a → b");
@@ -307,14 +307,14 @@ class SnapshotsTest extends SidecarFixture {
             await().atMost(PATIENCE).until(() -> get(nodeA.resolve("/v1/messages"), "POST") == 503);
 
             assertThat(closing).isNotDone();
-            socket.getOutputStream().write(database);
+            socket.getOutputStream().write(snapshotData);
             socket.shutdownOutput();
 
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 202");
             closing.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
         }
-        assertThat(fetch("GET", "1-44").body()).isEqualTo(database);
+        assertThat(fetch("GET", "1-44").body()).isEqualTo(snapshotData);
     }
 
     @Test
@@ -341,14 +341,14 @@ class SnapshotsTest extends SidecarFixture {
         return ask(method, url, "application/octet-stream", new byte[0]).statusCode();
     }
 
-    /** A snapshot whose message is there, but not its database; returns when it is being sent. */
+    /** A snapshot whose message is there, but not its data; returns when it is being sent. */
     private Socket begun(long index) throws Exception {
         BufferedReader tap = lines(nodeA.resolve("/v1/tap?type=MsgSnap"));
         Socket socket = new Socket(nodeA.getHost(), nodeA.getPort());
         socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
         byte[] frame = Sidecars.frame(snapshot(index));
         String head = "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
-                + (frame.length + database.length) + "\r\n\r\n";
+                + (frame.length + snapshotData.length) + "\r\n\r\n";
         socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
         socket.getOutputStream().write(frame);
         assertThat(tap.readLine()).contains("MsgSnap");
@@ -360,7 +360,7 @@ class SnapshotsTest extends SidecarFixture {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));
 
-        HttpResponse<String> response = send(snapshot(3), database);
+        HttpResponse<String> response = send(snapshot(3), snapshotData);
 
         // Little is read before the peer turns out to be away; then the rest is not waited for.
         assertThat(response.statusCode()).isIn(202, 502);
@@ -377,10 +377,10 @@ class SnapshotsTest extends SidecarFixture {
         Message other = snapshot(1).toBuilder().setTo(0x77).build();
         URI url = nodeA.resolve("/v1/snapshots");
 
-        assertThat(send(Sidecars.message(1), database).body())
+        assertThat(send(Sidecars.message(1), snapshotData).body())
                 .contains("MsgAppResp")
                 .contains("expected a MsgSnap");
-        assertThat(send(other, database).body()).contains("to 77");
+        assertThat(send(other, snapshotData).body()).contains("to 77");
         JsonObject cut = json(ask("POST", url, "application/octet-stream", new byte[] {0, 0, 0}));
         assertThat(cut.get("error").getAsString()).contains("offset 3");
         JsonObject huge = json(ask("POST", url, "application/octet-stream", new byte[] {1, 0, 0, 0, 0, 0, 0, 0}));

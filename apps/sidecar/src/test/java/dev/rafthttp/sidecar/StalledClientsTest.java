@@ -29,7 +29,7 @@ class StalledClientsTest extends SidecarFixture {
     /** Four times the threads of the node's side. */
     private static final int CLIENTS = 64;
 
-    /** How many databases may be on their way at once. */
+    /** How many snapshots may be on their way at once. */
     private static final int SENDING = 8;
 
     private static final String OCTETS = "Content-Type: application/octet-stream\r\nContent-Length: 100000\r\n";
@@ -113,7 +113,7 @@ class StalledClientsTest extends SidecarFixture {
         }
     }
 
-    private static void assertNoThreadReadsADatabase() {
+    private static void assertNoThreadReadsSnapshotData() {
         assertThat(Thread.getAllStackTraces().values().stream()
                         .flatMap(Arrays::stream)
                         .map(StackTraceElement::getClassName))
@@ -121,7 +121,7 @@ class StalledClientsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldSayAtOnceThatItIsNotSentWhenThePeerIsAwayAndTheDatabaseDoesNotCome() throws Exception {
+    void shouldSayAtOnceThatItIsNotSentWhenThePeerIsAwayAndTheSnapshotDataDoesNotCome() throws Exception {
         a();
 
         stall(1, head("POST", "/v1/snapshots", OCTETS), snapshotFrame(), new byte[10]);
@@ -136,7 +136,7 @@ class StalledClientsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldServeOthersAndRefuseTheRestWhenClientsDoNotSendTheirDatabases() throws Exception {
+    void shouldServeOthersAndRefuseTheRestWhenClientsDoNotSendTheirSnapshotData() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -150,7 +150,7 @@ class StalledClientsTest extends SidecarFixture {
                                 .filter(StalledClientsTest::hasResponse)
                                 .count())
                         .isEqualTo(CLIENTS - SENDING));
-        await().untilAsserted(StalledClientsTest::assertNoThreadReadsADatabase);
+        await().untilAsserted(StalledClientsTest::assertNoThreadReadsSnapshotData);
         List<String> responses = new ArrayList<>();
         for (Socket client : clients) {
             client.shutdownOutput();
@@ -171,9 +171,9 @@ class StalledClientsTest extends SidecarFixture {
         a();
         b(Optional.empty());
         awaitStreams();
-        Path database = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
-        Files.createDirectories(database.getParent());
-        try (RandomAccessFile sparse = new RandomAccessFile(database.toFile(), "rw")) {
+        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Files.createDirectories(snapshotData.getParent());
+        try (RandomAccessFile sparse = new RandomAccessFile(snapshotData.toFile(), "rw")) {
             sparse.setLength(64L << 20);
         }
 

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Connects a Raft node to its peers through its sidecar, which is another process. There are three long requests: for
  * messages out, messages in, and events. The client repeats a request that has ended, after at most 100 ms at first and
- * at most 1 s later. Snapshots with databases have requests of their own.
+ * at most 1 s later. Snapshots with data have requests of their own.
  *
  * <p>Started once and closed once, in this order, by its owner; all other methods are thread-safe. Three threads make
  * the requests, and at most eight more carry them, for any number of peers. All are daemons.
@@ -88,7 +88,7 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a snapshot with its database. Blocks until the sidecar has read the whole database, which it does as fast
+     * Sends a snapshot with its data. Blocks until the sidecar has read the whole snapshot data, which it does as fast
      * as the peer takes it, or has refused it.
      *
      * <p>If the sidecar has read the snapshot, or has begun to send it (status 502),
@@ -96,31 +96,31 @@ public final class SidecarClient implements AutoCloseable {
      * method throws for another reason, the snapshot has failed, and there may be no report.
      *
      * @param message of type MsgSnap, to the member in its {@code to} field
-     * @param database read by this thread, and closed
-     * @throws IllegalArgumentException if the message is of another type; {@code database} is then left alone
-     * @throws IOException if the sidecar refuses it, saying why, or is out of reach; or if the database cannot be read
+     * @param snapshotData read by this thread, and closed
+     * @throws IllegalArgumentException if the message is of another type; {@code snapshotData} is then left alone
+     * @throws IOException if the sidecar refuses it, saying why, or is out of reach; or if the snapshot data cannot be read
      */
-    public void sendSnapshot(Message message, InputStream database) throws IOException, InterruptedException {
-        snapshots.send(message, database);
+    public void sendSnapshot(Message message, InputStream snapshotData) throws IOException, InterruptedException {
+        snapshots.send(message, snapshotData);
     }
 
     /**
-     * Opens the database that came with a MsgSnap.
+     * Opens the snapshot data that came with a MsgSnap.
      *
      * @param term the term in the snapshot's metadata
      * @param index the index in the snapshot's metadata
-     * @return the database. The caller must close it; any thread may do so, which also ends a read that blocks
-     * @throws IOException if there is no such database, or the sidecar is out of reach
+     * @return the snapshot data. The caller must close it; any thread may do so, which also ends a read that blocks
+     * @throws IOException if there is no such snapshot data, or the sidecar is out of reach
      */
     public InputStream readSnapshot(long term, long index) throws IOException, InterruptedException {
         return snapshots.read(term, index);
     }
 
     /**
-     * Deletes a database from the sidecar. Call it once for each MsgSnap that came with a database. Blocks for at most
+     * Deletes snapshot data from the sidecar. Call it once for each MsgSnap that came with snapshot data. Blocks for at most
      * 5 s.
      *
-     * @return whether there was such a database
+     * @return whether there was such snapshot data
      * @throws IOException if the sidecar is out of reach
      */
     public boolean deleteSnapshot(long term, long index) throws IOException, InterruptedException {

@@ -19,7 +19,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and reads snapshots with databases, at {@code /v1/snapshots}. Keeps a list of those whose end is not known yet.
+ * Sends and reads snapshots with data, at {@code /v1/snapshots}. Keeps a list of those whose end is not known yet.
  * Thread-safe.
  */
 final class SidecarSnapshots {
@@ -49,17 +49,17 @@ final class SidecarSnapshots {
     }
 
     /** As {@link SidecarClient#sendSnapshot}. */
-    void send(Message message, InputStream database) throws IOException, InterruptedException {
+    void send(Message message, InputStream snapshotData) throws IOException, InterruptedException {
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
         Posted posted = Posted.of(message);
         underWay.add(posted);
         boolean isToBeTold = false;
-        try (database;
+        try (snapshotData;
                 SidecarPost post = new SidecarPost(http, PATH, () -> {})) {
             post.open();
-            if (write(message, post) && write(database, post)) {
+            if (write(message, post) && write(snapshotData, post)) {
                 post.end();
             } else {
                 // Either there is a response, or none will come.
@@ -91,9 +91,9 @@ final class SidecarSnapshots {
     }
 
     /** False if the post has ended. */
-    private static boolean write(InputStream database, SidecarPost post) throws IOException {
+    private static boolean write(InputStream snapshotData, SidecarPost post) throws IOException {
         byte[] bytes = new byte[READ_BYTES];
-        for (int read = database.read(bytes); read >= 0; read = database.read(bytes)) {
+        for (int read = snapshotData.read(bytes); read >= 0; read = snapshotData.read(bytes)) {
             if (!write(ByteBuffer.wrap(bytes, 0, read), post)) {
                 return false;
             }

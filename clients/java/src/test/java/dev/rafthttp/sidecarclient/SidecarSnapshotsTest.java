@@ -30,11 +30,11 @@ class SidecarSnapshotsTest {
     private final ScriptedSidecar sidecar = new ScriptedSidecar(address);
     private final SidecarHttp http = new SidecarHttp(address, Optional.empty(), Optional.empty());
     private final SidecarSnapshots snapshots = new SidecarSnapshots(http);
-    private final byte[] database = new byte[3_000_000];
+    private final byte[] snapshotData = new byte[3_000_000];
 
     @BeforeEach
     void start() {
-        new Random(1).nextBytes(database);
+        new Random(1).nextBytes(snapshotData);
         http.start();
     }
 
@@ -45,12 +45,12 @@ class SidecarSnapshotsTest {
     }
 
     @Test
-    void shouldPostTheFrameAndThenTheDatabaseWhenASnapshotIsSent() throws Exception {
-        snapshots.send(MESSAGE, new ByteArrayInputStream(database));
+    void shouldPostTheFrameAndThenTheSnapshotDataWhenASnapshotIsSent() throws Exception {
+        snapshots.send(MESSAGE, new ByteArrayInputStream(snapshotData));
 
         ByteArrayOutputStream expected = new ByteArrayOutputStream();
         expected.writeBytes(SidecarClientTest.frames(List.of(MESSAGE)));
-        expected.writeBytes(database);
+        expected.writeBytes(snapshotData);
         assertThat(taken()).hasValue(expected.toByteArray());
         assertThat(snapshots.takeLost()).as("whose end is to come").hasSize(1);
         assertThat(snapshots.takeLost()).isEmpty();
@@ -79,8 +79,8 @@ class SidecarSnapshotsTest {
     }
 
     @Test
-    void shouldCutTheBodyWhenTheDatabaseCannotBeRead() throws Exception {
-        InputStream broken = new SequenceInputStream(new ByteArrayInputStream(database), new InputStream() {
+    void shouldCutTheBodyWhenTheSnapshotDataCannotBeRead() throws Exception {
+        InputStream broken = new SequenceInputStream(new ByteArrayInputStream(snapshotData), new InputStream() {
             @Override
             public int read() throws IOException {
                 throw new IOException("the disk is broken");

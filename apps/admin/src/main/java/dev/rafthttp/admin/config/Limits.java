@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param apiConnections how many connections to the API may be in use
  * @param apiReaders how many readers of the tap there may be, and how many of events
  * @param peers how many peers or members the API accepts
- * @param snapshotBytes how many bytes the databases in the folder for received ones may have together
+ * @param snapshotBytes how many bytes the snapshot data in the folder for received ones may have together
  */
 public record Limits(
         HeapLimits heap,
@@ -43,7 +43,7 @@ public record Limits(
         return new Limits(heap, limits, slowDelay, apiConnections, apiReaders, peers, snapshotBytes);
     }
 
-    /** A copy with another limit for received databases. */
+    /** A copy with another limit for received snapshot data. */
     public Limits withSnapshotBytes(long bytes) {
         return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, bytes);
     }

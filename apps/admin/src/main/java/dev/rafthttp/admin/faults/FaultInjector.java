@@ -117,7 +117,7 @@ public final class FaultInjector implements AutoCloseable {
     }
 
     /**
-     * Whether a snapshot with its database is lost. Other faults are not made in databases.
+     * Whether a snapshot with its data is lost. Other faults are not made in snapshot data.
      *
      * @param way is told that it is dropped
      */

@@ -26,7 +26,7 @@ public final class JsonErrors implements Request.Handler {
         String error = status + " " + HttpStatus.getMessage(status);
         if (status == HttpStatus.RANGE_NOT_SATISFIABLE_416 && request.getAttribute(LENGTH) instanceof Long length) {
             error += ": Range " + request.getHeaders().get(HttpHeader.RANGE)
-                    + ": expected bytes=FIRST-LAST of a database of " + length + " bytes, the first at 0";
+                    + ": expected bytes=FIRST-LAST of snapshot data of " + length + " bytes, the first at 0";
         }
         Json.error(response, callback, status, error);
         return true;

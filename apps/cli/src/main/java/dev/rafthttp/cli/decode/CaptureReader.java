@@ -39,8 +39,8 @@ final class CaptureReader implements FrameDecoder.FrameSink {
         /** Prints a link heartbeat. */
         void linkHeartbeat(long offset, long bytes);
 
-        /** Prints the size of the database that follows a snapshot's message. */
-        void database(long offset, long bytes);
+        /** Prints the size of the snapshot data that follows a snapshot's message. */
+        void snapshotData(long offset, long bytes);
 
         /** Writes out what has been printed so far, and tells whether anybody still reads it. */
         boolean isRead();
@@ -70,7 +70,7 @@ final class CaptureReader implements FrameDecoder.FrameSink {
     }
 
     /**
-     * Reads one message, and counts the bytes of the database that follows it.
+     * Reads one message, and counts the bytes of the snapshot data that follows it.
      *
      * @throws CorruptFrameException as {@link #readFrames}
      * @throws FrameTooLargeException as {@link #readFrames}
@@ -88,11 +88,11 @@ final class CaptureReader implements FrameDecoder.FrameSink {
             return;
         }
         byte[] buffer = new byte[BUFFER_BYTES];
-        long database = 0;
+        long snapshotData = 0;
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-            database += read;
+            snapshotData += read;
         }
-        printer.database(frameStart, database);
+        printer.snapshotData(frameStart, snapshotData);
     }
 
     private void failUnlessWhole() {

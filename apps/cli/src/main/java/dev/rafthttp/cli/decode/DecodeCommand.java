@@ -59,7 +59,7 @@ public final class DecodeCommand implements Callable<Integer> {
             paramLabel = "FORMAT",
             description =
                     "what the body is: msgappv2 or message, which are frame after frame, snapshot, which is a message and a"
-                            + " database, or trace, which record has written")
+                            + " snapshot data, or trace, which record has written")
     private @Nullable String stream;
 
     @Option(

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the first frame of a snapshot's body, which is a u64 length and a Message, and nothing of the database after
+ * Reads the first frame of a snapshot's body, which is a u64 length and a Message, and nothing of the snapshot data after
  * it.
  */
 final class FirstFrame {

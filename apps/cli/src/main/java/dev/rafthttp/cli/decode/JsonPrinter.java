@@ -6,7 +6,7 @@ import java.io.PrintWriter;
 
 /**
  * Prints a JSON object per line, with {@code offset}, {@code bytes}, and {@code message}, {@code linkHeartbeat} or
- * {@code database}.
+ * {@code snapshotData}.
  */
 final class JsonPrinter implements CaptureReader.Printer {
     private final PrintWriter out;
@@ -26,8 +26,8 @@ final class JsonPrinter implements CaptureReader.Printer {
     }
 
     @Override
-    public void database(long offset, long bytes) {
-        line(offset, bytes, "database", "true");
+    public void snapshotData(long offset, long bytes) {
+        line(offset, bytes, "snapshotData", "true");
     }
 
     @Override

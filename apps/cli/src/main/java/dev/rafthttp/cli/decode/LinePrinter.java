@@ -23,8 +23,8 @@ final class LinePrinter implements CaptureReader.Printer {
     }
 
     @Override
-    public void database(long offset, long bytes) {
-        line(offset, "database  bytes " + bytes);
+    public void snapshotData(long offset, long bytes) {
+        line(offset, "snapshot data  bytes " + bytes);
     }
 
     @Override

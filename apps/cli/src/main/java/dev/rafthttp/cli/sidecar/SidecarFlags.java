@@ -121,7 +121,7 @@ public final class SidecarFlags {
             names = Folders.SNAPSHOT_DIR,
             paramLabel = "DIR",
             description =
-                    "where received databases are kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
+                    "where received snapshot data is kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
     @Nullable String snapshotDir;
 
 
@@ -131,7 +131,7 @@ public final class SidecarFlags {
     @Option(
             names = MAX_SNAPSHOT_DIR_BYTES,
             paramLabel = "SIZE",
-            description = "what received databases may take there together (default: all of the disk but a twentieth,"
+            description = "the most that received snapshot data may take there (default: all of the disk but a twentieth,"
                     + " or but 1GiB of a large one)")
     @Nullable String maxSnapshotDirBytes;
 

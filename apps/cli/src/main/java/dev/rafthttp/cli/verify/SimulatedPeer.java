@@ -101,8 +101,8 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
         return script.take(this, message);
     }
 
-    private CompletionStage<Void> receive(Message snapshot, InputStream database) throws IOException {
-        database.transferTo(OutputStream.nullOutputStream());
+    private CompletionStage<Void> receive(Message snapshot, InputStream snapshotData) throws IOException {
+        snapshotData.transferTo(OutputStream.nullOutputStream());
         return process(snapshot);
     }
 

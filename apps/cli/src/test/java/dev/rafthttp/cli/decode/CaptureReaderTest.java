@@ -35,14 +35,14 @@ class CaptureReaderTest {
     }
 
     @Test
-    void shouldCountTheDatabaseWhenItIsLargerThanTheHeap() throws IOException {
+    void shouldCountTheSnapshotDataWhenItIsLargerThanTheHeap() throws IOException {
         byte[] head = frame(Message.newBuilder().setType(MessageType.MsgSnap).build());
-        long database = HEAP_BYTES + 1;
+        long snapshotData = HEAP_BYTES + 1;
 
-        read(new Repeated(head, head.length + database)).readSnapshot();
+        read(new Repeated(head, head.length + snapshotData)).readSnapshot();
 
         assertThat(counter.messages).isEqualTo(1);
-        assertThat(counter.databaseBytes).isEqualTo(database);
+        assertThat(counter.dataBytes).isEqualTo(snapshotData);
     }
 
     @Test
@@ -101,7 +101,7 @@ class CaptureReaderTest {
     private static final class Counter implements CaptureReader.Printer {
         private long messages;
         private long messageBytes;
-        private long databaseBytes;
+        private long dataBytes;
         private boolean read = true;
 
         @Override
@@ -116,8 +116,8 @@ class CaptureReaderTest {
         }
 
         @Override
-        public void database(long offset, long bytes) {
-            databaseBytes = bytes;
+        public void snapshotData(long offset, long bytes) {
+            dataBytes = bytes;
         }
 
         @Override

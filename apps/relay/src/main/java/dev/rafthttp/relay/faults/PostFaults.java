@@ -21,6 +21,6 @@ public interface PostFaults {
     /** Whether a posted message gets a fault. If so, it is answered as if it had arrived, and not passed on. */
     boolean takes(Message message, MemberId sender);
 
-    /** Whether a snapshot with its database is lost. If so, the connection of its sender is closed. */
+    /** Whether a snapshot with its data is lost. If so, the connection of its sender is closed. */
     boolean loses(Message snapshot, MemberId sender);
 }

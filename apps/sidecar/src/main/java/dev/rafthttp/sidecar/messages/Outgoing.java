@@ -75,7 +75,7 @@ public final class Outgoing {
         return unsent;
     }
 
-    /** Shows the tap a message that is sent with its database, on a connection of its own. */
+    /** Shows the tap a message that is sent with its data, on a connection of its own. */
     public void sending(Message message) {
         tap.saw(message);
     }

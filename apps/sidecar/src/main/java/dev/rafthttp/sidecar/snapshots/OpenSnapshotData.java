@@ -26,7 +26,7 @@ import org.eclipse.jetty.util.resource.Resource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database that is open while one request is answered. Its length, its validators and its bytes always come from the
+ * Snapshot data that is open while one request is answered. Its length, its validators and its bytes always come from the
  * same file, even if that file is deleted meanwhile, or replaced by a newer one with the same name. Belongs to the
  * request.
  */
@@ -45,7 +45,7 @@ final class OpenSnapshotData implements HttpContent {
     }
 
     /**
-     * Opens a database.
+     * Opens snapshot data.
      *
      * @param resource the same file. Only its name is used
      * @throws java.nio.file.NoSuchFileException if there is none
@@ -111,7 +111,7 @@ final class OpenSnapshotData implements HttpContent {
                 DateGenerator.formatDate(attributes.lastModifiedTime().toMillis()));
     }
 
-    /** A strong validator, so that a client can use {@code If-Range} to continue only the same database. */
+    /** A strong validator, so that a client can use {@code If-Range} to continue only the same snapshot data. */
     @Override
     public HttpField getETag() {
         return new HttpField(

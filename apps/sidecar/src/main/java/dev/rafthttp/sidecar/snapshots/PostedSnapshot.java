@@ -39,11 +39,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One {@code POST /v1/snapshots}. Its body is a frame with the message, followed by the database. This class is the
- * stream from which the transport reads the database.
+ * One {@code POST /v1/snapshots}. Its body is a frame with the message, followed by the snapshot data. This class is the
+ * stream from which the transport reads the snapshot data.
  *
- * <p>Message and database are read as they arrive, and no thread waits for the node. The request is answered when the
- * whole database has been read, or when sending fails before that. An event later tells whether the peer has taken the
+ * <p>Message and snapshot data are read as they arrive, and no thread waits for the node. The request is answered when the
+ * whole snapshot data has been read, or when sending fails before that. An event later tells whether the peer has taken the
  * snapshot.
  *
  * <p>One thread at a time reads. Any thread may end the request, also while another one reads.
@@ -83,7 +83,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
     private boolean over;
 
     /**
-     * What has arrived of the database and has not been read. At first, this is what came together with the message.
+     * What has arrived of the snapshot data and has not been read. At first, this is what came together with the message.
      */
     private Content.@Nullable Chunk left;
 
@@ -92,7 +92,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
 
     /**
      * @param decoder decodes the message. It is closed after that, or when the request fails
-     * @param sender takes the message, and this object with the database
+     * @param sender takes the message, and this object with the snapshot data
      */
     PostedSnapshot(
             Request request,
@@ -203,13 +203,13 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
             refuseFrame(
                     HttpStatus.BAD_REQUEST_400,
                     "the body ends at offset " + decoder.offset() + ", within its first frame:"
-                            + " expected a big-endian u64 length, a Message of type MsgSnap, and the database");
+                            + " expected a big-endian u64 length, a Message of type MsgSnap, and the snapshot data");
             return false;
         }
         return true;
     }
 
-    /** Gives the decoder only the first frame, and no bytes of the database. */
+    /** Gives the decoder only the first frame, and no bytes of the snapshot data. */
     private void decode(ByteBuffer arrived) {
         while (arrived.hasRemaining() && message == null) {
             boolean isInLength = length.hasRemaining();
@@ -229,7 +229,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         if (recognized.isPresent()) {
             refuse(
                     HttpStatus.BAD_REQUEST_400,
-                    "there is no frame at offset 0: " + recognized.get() + ", and then the database");
+                    "there is no frame at offset 0: " + recognized.get() + ", and then the snapshot data");
         } else {
             boolean isLength = status == HttpStatus.PAYLOAD_TOO_LARGE_413;
             refuse(
@@ -249,19 +249,19 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         throw new IllegalArgumentException("the message at offset 0 is a link heartbeat: expected a MsgSnap");
     }
 
-    /** The length of the database, or -1 if the request does not tell the length of its body. */
-    long databaseBytes() {
+    /** The length of the snapshot data, or -1 if the request does not tell the length of its body. */
+    long dataBytes() {
         return request.getLength() < 0 ? -1 : request.getLength() - decoder.offset();
     }
 
-    /** The sending begins. From now on, the database is read. */
+    /** The sending begins. From now on, the snapshot data is read. */
     void sending(String snapshot, MemberId to) {
         id = snapshot;
         peer = to;
         progress = SnapshotsApi.id(id);
         progress.addProperty("peer", peer.toString());
-        if (databaseBytes() >= 0) {
-            progress.addProperty("totalBytes", databaseBytes());
+        if (dataBytes() >= 0) {
+            progress.addProperty("totalBytes", dataBytes());
         }
         toldNanos = System.nanoTime();
     }
@@ -352,7 +352,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         }
         Content.Chunk chunk = Objects.requireNonNull(left);
         if (Content.Chunk.isFailure(chunk)) {
-            throw new IOException("the database cannot be read: " + chunk.getFailure(), chunk.getFailure());
+            throw new IOException("the snapshot data cannot be read: " + chunk.getFailure(), chunk.getFailure());
         }
         if (!chunk.hasRemaining()) {
             return -1;

@@ -16,12 +16,12 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The databases that came from peers. Two snapshots with the same term and index share a file. Each of them has a claim
+ * The snapshot data that came from peers. Two snapshots with the same term and index share a file. Each of them has a claim
  * on it, and the file is deleted with the last claim. Otherwise, a node that deletes the first snapshot would also
  * delete the second, of which it may not have heard yet. Only the member that sent the first may send the second.
- * Another member could otherwise exchange the database that the node is about to read.
+ * Another member could otherwise exchange the snapshot data that the node is about to read.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while a database is stored.
+ * <p>Any thread. Guarded by its own lock, which is not held while snapshot data is stored.
  */
 public final class ReceivedSnapshots implements SnapshotReceiver {
     private final FileSnapshotStore store;
@@ -32,21 +32,21 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
 
     private record Claims(long sender, int count) {}
 
-    /** @param callback takes the message after its database has been stored */
+    /** @param callback takes the message after its data has been stored */
     public ReceivedSnapshots(FileSnapshotStore store, RaftCallback callback) {
         this.store = store;
         this.callback = callback;
     }
 
     @Override
-    public CompletionStage<Void> receive(Message snapshot, InputStream database) throws Exception {
+    public CompletionStage<Void> receive(Message snapshot, InputStream snapshotData) throws Exception {
         SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
         long term = metadata.getTerm();
         long index = metadata.getIndex();
         // The claim comes first, so that the file stays if the node deletes the earlier snapshot meanwhile.
         claim(term, index, snapshot.getFrom());
         try {
-            store(term, index, snapshot.getFrom(), database);
+            store(term, index, snapshot.getFrom(), snapshotData);
             return callback.process(snapshot).whenComplete((taken, failure) -> {
                 if (failure != null) {
                     giveBack(term, index, failure);
@@ -58,23 +58,23 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    private void store(long term, long index, long sender, InputStream database) throws SnapshotStoreException {
+    private void store(long term, long index, long sender, InputStream snapshotData) throws SnapshotStoreException {
         try {
             checkShare(sender);
-            store.save(term, index, database);
+            store.save(term, index, snapshotData);
         } catch (IOException e) {
             throw new SnapshotStoreException(e);
         }
     }
 
-    /** A member whose databases take more than is left gets no further one, so that there is room for the next leader's. */
+    /** A member whose snapshots take more than is left gets no further one, so that there is room for the next leader's. */
     private void checkShare(long sender) throws IOException {
         long stored = filesOf(sender).stream()
                 .mapToLong(file -> file.toFile().length())
                 .sum();
         long free = store.freeBytes();
         if (stored > free) {
-            throw new IOException("no room for a database: the node has not deleted " + stored + " bytes from member "
+            throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored + " bytes from member "
                     + Long.toHexString(sender) + ", and the last " + free + " bytes are kept for other members");
         }
     }
@@ -98,7 +98,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         Path file = path(term, index);
         Claims before = claims.getOrDefault(file, new Claims(sender, Files.exists(file) ? 1 : 0));
         if (before.sender != sender) {
-            throw new SnapshotStoreException(new IOException("the node has not deleted the database of term " + term
+            throw new SnapshotStoreException(new IOException("the node has not deleted the snapshot data of term " + term
                     + " and index " + index + " that came from member "
                     + Long.toHexString(before.sender)));
         }
@@ -125,7 +125,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         return store.delete(term, index);
     }
 
-    /** The path of a database's file, which need not exist. */
+    /** The path of snapshot's data file, which need not exist. */
     Path path(long term, long index) {
         return store.path(term, index);
     }

@@ -37,13 +37,13 @@ import org.eclipse.jetty.util.resource.ResourceFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /v1/snapshots}: sends snapshots of the node with their databases, and gives the node the databases that came
+ * {@code /v1/snapshots}: sends snapshots of the node with their data, and gives the node the snapshot data that came
  * from peers, whole or in ranges.
  */
 public final class SnapshotsApi extends Handler.Abstract {
     static final String PATH = "/v1/snapshots";
 
-    /** How many databases the node may send at the same time: as many as may be sent to one peer. */
+    /** How many snapshots the node may send at the same time: as many as may be sent to one peer. */
     static final int MAX_SENDING = Peer.MAX_SNAPSHOTS;
 
     /** Unsigned decimal numbers without padding, as in a message's JSON. */
@@ -55,17 +55,17 @@ public final class SnapshotsApi extends Handler.Abstract {
     private final MessageSender transport;
     private final Outgoing outgoing;
     private final NodeEvents events;
-    private final ReceivedSnapshots databases;
+    private final ReceivedSnapshots snapshotStore;
     private final ResourceService files = new ResourceService();
     private final Semaphore sending = new Semaphore(MAX_SENDING);
     private final Set<PostedSnapshot> underWay = ConcurrentHashMap.newKeySet();
 
-    /** @param databases the databases that came from peers */
-    public SnapshotsApi(MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots databases) {
+    /** @param snapshotStore the snapshot data that came from peers */
+    public SnapshotsApi(MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.events = events;
-        this.databases = databases;
+        this.snapshotStore = snapshotStore;
         files.setAcceptRanges(true);
         files.setEtags(true);
         installBean(files);
@@ -121,14 +121,14 @@ public final class SnapshotsApi extends Handler.Abstract {
 
     private void one(long term, long index, Request request, Response response, Callback callback) throws IOException {
         if (HttpMethod.DELETE.is(request.getMethod())) {
-            if (databases.delete(term, index)) {
+            if (snapshotStore.delete(term, index)) {
                 response.setStatus(HttpStatus.NO_CONTENT_204);
                 callback.succeeded();
             } else {
                 unknown(request, response, callback);
             }
         } else {
-            give(databases.path(term, index), request, response, callback);
+            give(snapshotStore.path(term, index), request, response, callback);
         }
     }
 
@@ -161,9 +161,9 @@ public final class SnapshotsApi extends Handler.Abstract {
             Json.error(response, callback, HttpStatus.BAD_REQUEST_400, invalid.get());
             return;
         }
-        OpenSnapshotData database;
+        OpenSnapshotData snapshotData;
         try {
-            database = OpenSnapshotData.open(
+            snapshotData = OpenSnapshotData.open(
                     path,
                     ResourceFactory.of(this).newResource(path),
                     request.getComponents().getByteBufferPool());
@@ -171,30 +171,30 @@ public final class SnapshotsApi extends Handler.Abstract {
             unknown(request, response, callback);
             return;
         }
-        request.setAttribute(JsonErrors.LENGTH, database.getContentLengthValue());
-        Callback closing = Callback.from(callback, database::close);
+        request.setAttribute(JsonErrors.LENGTH, snapshotData.getContentLengthValue());
+        Callback closing = Callback.from(callback, snapshotData::close);
         try {
-            give(database, request, response, closing);
+            give(snapshotData, request, response, closing);
         } catch (RuntimeException | Error e) {
             closing.failed(e);
         }
     }
 
-    private void give(OpenSnapshotData database, Request request, Response response, Callback closing) {
-        if (isKnown(request, database)) {
+    private void give(OpenSnapshotData snapshotData, Request request, Response response, Callback closing) {
+        if (isKnown(request, snapshotData)) {
             response.setStatus(HttpStatus.NOT_MODIFIED_304);
-            response.getHeaders().put(database.getETag());
-            response.getHeaders().put(database.getLastModified());
-            response.getHeaders().put(database.getContentLength());
+            response.getHeaders().put(snapshotData.getETag());
+            response.getHeaders().put(snapshotData.getLastModified());
+            response.getHeaders().put(snapshotData.getContentLength());
             response.write(true, BufferUtil.EMPTY_BUFFER, closing);
             return;
         }
-        files.doGet(new OneRange(request, database), response, closing, database);
+        files.doGet(new OneRange(request, snapshotData), response, closing, snapshotData);
     }
 
-    /** Whether the client already has this database, according to If-None-Match. */
-    private static boolean isKnown(Request request, OpenSnapshotData database) {
-        String tag = database.getETag().getValue();
+    /** Whether the client already has this snapshot data, according to If-None-Match. */
+    private static boolean isKnown(Request request, OpenSnapshotData snapshotData) {
+        String tag = snapshotData.getETag().getValue();
         return request.getHeaders().getCSV(HttpHeader.IF_NONE_MATCH, true).stream()
                 .anyMatch(known -> known.equals("*") || known.equals(tag) || known.equals("W/" + tag));
     }
@@ -204,24 +204,24 @@ public final class SnapshotsApi extends Handler.Abstract {
                 response,
                 callback,
                 HttpStatus.NOT_FOUND_404,
-                "there is no database " + Request.getPathInContext(request)
+                "there is no snapshot data " + Request.getPathInContext(request)
                         + ": expected the term and index of a MsgSnap that came and has not been deleted");
     }
 
     /**
-     * A request without its Range header, if the whole database is to be sent instead. This is so if If-Range names
-     * another database, which Jetty does not check, and if there are several ranges, because Jetty would open the file
+     * A request without its Range header, if the whole snapshot data is to be sent instead. This is so if If-Range names
+     * other snapshot data, which Jetty does not check, and if there are several ranges, because Jetty would open the file
      * again for each.
      */
     private static final class OneRange extends Request.Wrapper {
         private final HttpFields headers;
 
-        OneRange(Request request, OpenSnapshotData database) {
+        OneRange(Request request, OpenSnapshotData snapshotData) {
             super(request);
             String range = request.getHeaders().get(HttpHeader.RANGE);
             String ifRange = request.getHeaders().get(HttpHeader.IF_RANGE);
             boolean isOfAnother =
-                    ifRange != null && !ifRange.equals(database.getETag().getValue());
+                    ifRange != null && !ifRange.equals(snapshotData.getETag().getValue());
             headers = range != null && (isOfAnother || range.contains(","))
                     ? HttpFields.build(request.getHeaders()).remove(HttpHeader.RANGE)
                     : request.getHeaders();
@@ -234,7 +234,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     /**
-     * Gives the transport a message and its database. The request is answered when the transport has read the database.
+     * Gives the transport a message and its data. The request is answered when the transport has read the snapshot data.
      */
     private void send(Message message, PostedSnapshot posted) {
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
@@ -257,7 +257,7 @@ public final class SnapshotsApi extends Handler.Abstract {
             return;
         }
         if (!sending.tryAcquire()) {
-            posted.busy(MAX_SENDING + " databases are already being sent, which is the limit: try again later");
+            posted.busy(MAX_SENDING + " snapshots are already being sent, which is the limit: try again later");
             return;
         }
         try {
@@ -267,7 +267,7 @@ public final class SnapshotsApi extends Handler.Abstract {
             posted.sending(id, new MemberId(message.getTo()));
             underWay.add(posted);
             outgoing.sending(message);
-            transport.sendSnapshot(message, posted, posted.databaseBytes()).whenComplete((done, failure) -> {
+            transport.sendSnapshot(message, posted, posted.dataBytes()).whenComplete((done, failure) -> {
                 sending.release();
                 try {
                     posted.ended(failure);

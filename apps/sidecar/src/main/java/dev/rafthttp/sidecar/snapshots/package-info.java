@@ -1,4 +1,4 @@
-/** Snapshots with databases: those that the node posts, and those that peers have sent. */
+/** Snapshots with data: those that the node posts, and those that peers have sent. */
 @NullMarked
 package dev.rafthttp.sidecar.snapshots;
 

@@ -19,7 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How long the file of a database is kept. */
+/** How long the file of snapshot data is kept. */
 class ReceivedSnapshotsTest {
     private static final long TERM = 7;
     private static final long INDEX = 1_200;
@@ -32,46 +32,46 @@ class ReceivedSnapshotsTest {
     @TempDir
     private Path folder;
 
-    private ReceivedSnapshots databases(RaftCallback raft) throws IOException {
+    private ReceivedSnapshots snapshotStore(RaftCallback raft) throws IOException {
         return new ReceivedSnapshots(new FileSnapshotStore(folder), raft);
     }
 
-    private static InputStream database() {
+    private static InputStream snapshotData() {
         return new ByteArrayInputStream(new byte[100]);
     }
 
-    private static void assertGoneWithOneDelete(ReceivedSnapshots databases) throws IOException {
-        assertThat(databases.path(TERM, INDEX)).exists();
-        assertThat(databases.delete(TERM, INDEX)).isTrue();
-        assertThat(databases.path(TERM, INDEX)).doesNotExist();
-        assertThat(databases.delete(TERM, INDEX)).isFalse();
+    private static void assertGoneWithOneDelete(ReceivedSnapshots snapshotStore) throws IOException {
+        assertThat(snapshotStore.path(TERM, INDEX)).exists();
+        assertThat(snapshotStore.delete(TERM, INDEX)).isTrue();
+        assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
+        assertThat(snapshotStore.delete(TERM, INDEX)).isFalse();
     }
 
     @Test
     void shouldKeepTheFileUntilBothHaveDeletedItWhenTwoOfOneNameCame() throws Exception {
-        ReceivedSnapshots databases = databases(new RecordingCallback());
-        databases.receive(SNAPSHOT, database());
-        databases.receive(SNAPSHOT, database());
+        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
+        snapshotStore.receive(SNAPSHOT, snapshotData());
+        snapshotStore.receive(SNAPSHOT, snapshotData());
 
-        assertThat(databases.delete(TERM, INDEX)).isTrue();
+        assertThat(snapshotStore.delete(TERM, INDEX)).isTrue();
 
-        assertGoneWithOneDelete(databases);
+        assertGoneWithOneDelete(snapshotStore);
     }
 
     @Test
-    void shouldKeepTheDatabaseOfOneMemberWhenAnotherSendsOneOfTheSameName() throws Exception {
-        ReceivedSnapshots databases = databases(new RecordingCallback());
-        databases.receive(SNAPSHOT.toBuilder().setFrom(0xa).build(), database());
+    void shouldKeepTheSnapshotDataOfOneMemberWhenAnotherSendsOneOfTheSameName() throws Exception {
+        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
+        snapshotStore.receive(SNAPSHOT.toBuilder().setFrom(0xa).build(), snapshotData());
         Message other = SNAPSHOT.toBuilder().setFrom(0xb).build();
 
-        assertThatThrownBy(() -> databases.receive(other, new ByteArrayInputStream(new byte[7])))
+        assertThatThrownBy(() -> snapshotStore.receive(other, new ByteArrayInputStream(new byte[7])))
                 .isInstanceOf(SnapshotStoreException.class)
-                .hasMessage("the node has not deleted the database of term 7 and index 1200 that came from member a");
+                .hasMessage("the node has not deleted the snapshot data of term 7 and index 1200 that came from member a");
 
-        assertThat(databases.path(TERM, INDEX)).hasSize(100);
-        assertGoneWithOneDelete(databases);
-        databases.receive(other, new ByteArrayInputStream(new byte[7]));
-        assertThat(databases.path(TERM, INDEX)).hasSize(7);
+        assertThat(snapshotStore.path(TERM, INDEX)).hasSize(100);
+        assertGoneWithOneDelete(snapshotStore);
+        snapshotStore.receive(other, new ByteArrayInputStream(new byte[7]));
+        assertThat(snapshotStore.path(TERM, INDEX)).hasSize(7);
     }
 
     @Test
@@ -79,56 +79,56 @@ class ReceivedSnapshotsTest {
         RecordingCallback raft = new RecordingCallback().onProcess(message -> {
             throw new AssertionError("of Raft");
         });
-        ReceivedSnapshots databases = databases(raft);
-        assertThatThrownBy(() -> databases.receive(SNAPSHOT, database())).isInstanceOf(AssertionError.class);
-        assertThat(databases.path(TERM, INDEX)).doesNotExist();
+        ReceivedSnapshots snapshotStore = snapshotStore(raft);
+        assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, snapshotData())).isInstanceOf(AssertionError.class);
+        assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
 
         raft.onProcess(message -> {});
-        databases.receive(SNAPSHOT, database());
+        snapshotStore.receive(SNAPSHOT, snapshotData());
 
-        assertGoneWithOneDelete(databases);
+        assertGoneWithOneDelete(snapshotStore);
     }
 
     @Test
     void shouldGiveTheClaimBackWhenRaftFailsLater() throws Exception {
         RecordingCallback raft = new RecordingCallback();
         raft.room().holdWhen(message -> true);
-        ReceivedSnapshots databases = databases(raft);
-        databases.receive(SNAPSHOT, database());
-        assertThat(databases.path(TERM, INDEX)).exists();
+        ReceivedSnapshots snapshotStore = snapshotStore(raft);
+        snapshotStore.receive(SNAPSHOT, snapshotData());
+        assertThat(snapshotStore.path(TERM, INDEX)).exists();
 
         raft.room().fail(new RejectedExecutionException("closing"));
 
-        assertThat(databases.path(TERM, INDEX)).doesNotExist();
+        assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
     }
 
     @Test
-    void shouldGiveTheClaimBackWhenTheDatabaseThrowsAnError() throws Exception {
-        ReceivedSnapshots databases = databases(new RecordingCallback());
+    void shouldGiveTheClaimBackWhenTheSnapshotDataThrowsAnError() throws Exception {
+        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
         InputStream broken = new InputStream() {
             @Override
             public int read() {
                 throw new AssertionError("of the network");
             }
         };
-        databases.receive(SNAPSHOT, database());
-        assertThatThrownBy(() -> databases.receive(SNAPSHOT, broken)).isInstanceOf(AssertionError.class);
+        snapshotStore.receive(SNAPSHOT, snapshotData());
+        assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, broken)).isInstanceOf(AssertionError.class);
 
-        assertGoneWithOneDelete(databases);
+        assertGoneWithOneDelete(snapshotStore);
     }
 
     @Test
-    void shouldKeepRoomForOthersWhenOneMemberSendsDatabasesWithoutEnd() throws Exception {
-        ReceivedSnapshots databases =
+    void shouldKeepRoomForOthersWhenOneMemberSendsSnapshotDataWithoutEnd() throws Exception {
+        ReceivedSnapshots snapshotStore =
                 new ReceivedSnapshots(new FileSnapshotStore(folder, 350), new RecordingCallback());
-        databases.receive(snapshot(0xa, 1), database());
-        databases.receive(snapshot(0xa, 2), database());
+        snapshotStore.receive(snapshot(0xa, 1), snapshotData());
+        snapshotStore.receive(snapshot(0xa, 2), snapshotData());
 
-        assertThatThrownBy(() -> databases.receive(snapshot(0xa, 3), database()))
+        assertThatThrownBy(() -> snapshotStore.receive(snapshot(0xa, 3), snapshotData()))
                 .hasMessageEndingWith("200 bytes from member a, and the last 150 bytes are kept for other members");
 
-        databases.receive(snapshot(0xb, 3), database());
-        assertThat(databases.path(TERM, 3)).hasSize(100);
+        snapshotStore.receive(snapshot(0xb, 3), snapshotData());
+        assertThat(snapshotStore.path(TERM, 3)).hasSize(100);
     }
 
     private static Message snapshot(long from, long index) {

@@ -84,9 +84,9 @@ class SnapshotsApiTest {
                 folder,
                 2);
         Outgoing outgoing = new Outgoing(A, peers, doing(StreamControl.class), events, new Tap(), 64 << 20);
-        ReceivedSnapshots databases =
+        ReceivedSnapshots snapshotStore =
                 new ReceivedSnapshots(new FileSnapshotStore(folder.resolve("databases")), doing(RaftCallback.class));
-        api = new SnapshotsApi(transport, outgoing, events, databases);
+        api = new SnapshotsApi(transport, outgoing, events, snapshotStore);
         server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
         server.start();
     }
@@ -189,7 +189,7 @@ class SnapshotsApiTest {
     }
 
     @Test
-    void shouldLetGoOfTheDatabaseWhenIfNoneMatchIsNoList() throws Exception {
+    void shouldLetGoOfTheSnapshotDataWhenIfNoneMatchIsNoList() throws Exception {
         Path file = folder.resolve("databases").resolve("%016x-%016x.snap.db".formatted(7, 9));
         Files.write(file, new byte[10]);
 

@@ -100,13 +100,13 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                                         MetricType.COUNTER,
                                         "etcd_network_peer_sent_bytes_total",
                                         TO,
-                                        "Bytes of messages and databases that were sent to the peer",
+                                        "Bytes of messages and snapshot data that were sent to the peer",
                                         counts -> counts.sent.bytes() + counts.snapshotsSent.bytes.doubleValue()),
                                 of(
                                         MetricType.COUNTER,
                                         "etcd_network_peer_received_bytes_total",
                                         FROM,
-                                        "Bytes of messages and databases that came from the peer",
+                                        "Bytes of messages and snapshot data that came from the peer",
                                         counts ->
                                                 counts.received.bytes() + counts.snapshotsReceived.bytes.doubleValue()),
                                 of(
@@ -158,25 +158,25 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                         MetricType.UNKNOWN,
                         prefix + "_success",
                         label,
-                        "Snapshots with databases that were " + done,
+                        "Snapshots with data that were " + done,
                         counts -> snapshots.apply(counts).durations.counted().count()),
                 of(
                         MetricType.UNKNOWN,
                         prefix + "_failures",
                         label,
-                        "Snapshots with databases that failed to be " + done,
+                        "Snapshots with data that failed to be " + done,
                         counts -> snapshots.apply(counts).failed.sum()),
                 of(
                         MetricType.UNKNOWN,
                         prefix + "_inflights_total",
                         label,
-                        "Snapshots with databases that are being " + done + " now",
+                        "Snapshots with data that are being " + done + " now",
                         counts -> snapshots.apply(counts).underWay.get()),
                 of(
                         MetricType.HISTOGRAM,
                         prefix + "_total_duration_seconds",
                         label,
-                        "How long it took until a snapshot with its database was " + done,
+                        "How long it took until a snapshot with its data was " + done,
                         (transport, peer, samples) -> samples.add(
                                 snapshots.apply(peer.counts()).durations,
                                 peer.counts().id())));

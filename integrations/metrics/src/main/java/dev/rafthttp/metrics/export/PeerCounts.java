@@ -39,7 +39,7 @@ final class PeerCounts implements PeerMetrics {
         final Durations roundTrips = Durations.ofRoundTrips();
     }
 
-    /** The snapshots with databases of one direction. */
+    /** The snapshots with data of one direction. */
     static final class Snapshots {
         final AtomicInteger underWay = new AtomicInteger();
         final AtomicLong bytes = new AtomicLong();
