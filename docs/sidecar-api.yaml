@@ -732,7 +732,7 @@ paths:
         in: query
         description: The time of the newest sample that the client has. Without it, the response has all samples.
         schema:
-          description: As in `times` of an earlier answer.
+          description: As in `times` of an earlier response.
           type: string
           format: utc-time
           pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?Z$"

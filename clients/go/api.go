@@ -89,12 +89,12 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 		}
 		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(token))
 	}
-	answer, err := a.http.Do(request)
-	if err != nil || answer.StatusCode < 300 {
-		return answer, err
+	response, err := a.http.Do(request)
+	if err != nil || response.StatusCode < 300 {
+		return response, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxErrorBytes))
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxErrorBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 	if json.Unmarshal(text, &document) != nil || document.Error == "" {
 		document.Error = string(text)
 	}
-	return nil, &StatusError{Status: answer.StatusCode, Text: document.Error}
+	return nil, &StatusError{Status: response.StatusCode, Text: document.Error}
 }
 
 // ask makes a short request with JSON, and reads the response into a value, unless that is nil.
@@ -118,15 +118,15 @@ func (a *api) ask(ctx context.Context, method, path string, document, into any) 
 		}
 		body, headers = bytes.NewReader(text), []string{"Content-Type", "application/json"}
 	}
-	answer, err := a.do(ctx, method, path, body, headers...)
+	response, err := a.do(ctx, method, path, body, headers...)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	if into == nil {
 		return nil
 	}
-	return json.NewDecoder(answer.Body).Decode(into)
+	return json.NewDecoder(response.Body).Decode(into)
 }
 
 func (a *api) close() {

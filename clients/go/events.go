@@ -45,18 +45,18 @@ func (c *Client[M]) listen(ctx context.Context, connected func()) error {
 	if c.events.lastID != "" {
 		headers = []string{"Last-Event-ID", c.events.lastID}
 	}
-	answer, err := c.api.do(ctx, http.MethodGet, "/v1/events", nil, headers...)
+	response, err := c.api.do(ctx, http.MethodGet, "/v1/events", nil, headers...)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	connected()
 	name, id := "", ""
-	lines := bufio.NewReader(answer.Body)
+	lines := bufio.NewReader(response.Body)
 	for {
 		line, err := lines.ReadString('\n')
 		if err != nil {
-			return fmt.Errorf("the sidecar ended its answer: %w", err)
+			return fmt.Errorf("the sidecar ended its response: %w", err)
 		}
 		field, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
 		value = strings.TrimPrefix(value, " ")

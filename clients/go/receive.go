@@ -22,18 +22,18 @@ func (c *Client[M]) receive(ctx context.Context, connected func()) error {
 	if err := c.checkIdentity(ctx); err != nil {
 		return err
 	}
-	answer, err := c.api.do(ctx, http.MethodGet, messagesPath, nil)
+	response, err := c.api.do(ctx, http.MethodGet, messagesPath, nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	connected()
-	in := bufio.NewReaderSize(answer.Body, readBytes)
+	in := bufio.NewReaderSize(response.Body, readBytes)
 	var length [lengthBytes]byte
 	var buffer []byte
 	for {
 		if _, err := io.ReadFull(in, length[:]); err != nil {
-			return fmt.Errorf("the sidecar ended its answer: %w", err)
+			return fmt.Errorf("the sidecar ended its response: %w", err)
 		}
 		size := binary.BigEndian.Uint64(length[:])
 		if size > maxMessageBytes {
@@ -43,7 +43,7 @@ func (c *Client[M]) receive(ctx context.Context, connected func()) error {
 			buffer = make([]byte, size)
 		}
 		if _, err := io.ReadFull(in, buffer[:size]); err != nil {
-			return fmt.Errorf("the sidecar ended its answer: %w", err)
+			return fmt.Errorf("the sidecar ended its response: %w", err)
 		}
 		message, err := c.codec.Unmarshal(buffer[:size])
 		if err != nil {

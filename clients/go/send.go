@@ -72,11 +72,11 @@ func (c *Client[M]) send(ctx context.Context, connected func()) error {
 	}()
 	c.queue.Store(queue)
 	connected()
-	answer, err := c.api.do(whenEnded(ctx, queue.close), http.MethodPost, messagesPath, queue)
+	response, err := c.api.do(whenEnded(ctx, queue.close), http.MethodPost, messagesPath, queue)
 	if err != nil {
 		return err
 	}
-	answer.Body.Close()
+	response.Body.Close()
 	return errors.New("the sidecar ended the request")
 }
 

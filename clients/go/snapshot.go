@@ -23,9 +23,9 @@ func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io
 	data, err := c.codec.Marshal(message)
 	if err == nil {
 		frame := append(binary.BigEndian.AppendUint64(nil, uint64(len(data))), data...)
-		var answer *http.Response
-		if answer, err = c.api.do(ctx, http.MethodPost, snapshotsPath, io.MultiReader(bytes.NewReader(frame), snapshotData)); err == nil {
-			answer.Body.Close()
+		var response *http.Response
+		if response, err = c.api.do(ctx, http.MethodPost, snapshotsPath, io.MultiReader(bytes.NewReader(frame), snapshotData)); err == nil {
+			response.Body.Close()
 			return nil
 		}
 	}
@@ -44,12 +44,12 @@ func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io
 // term and index are those of the snapshot's metadata.
 func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, take func(io.Reader) error) error {
 	path := fmt.Sprintf("%s/%d-%d", snapshotsPath, term, index)
-	answer, err := c.api.do(ctx, http.MethodGet, path, nil)
+	response, err := c.api.do(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if err := take(answer.Body); err != nil {
+	defer response.Body.Close()
+	if err := take(response.Body); err != nil {
 		return err
 	}
 	return c.api.ask(ctx, http.MethodDelete, path, nil, nil)

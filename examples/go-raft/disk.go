@@ -19,7 +19,7 @@ type disk struct {
 	file *os.File
 }
 
-const headBytes = 8
+const headerBytes = 8
 
 // openDisk reads the file. If the process ended while it wrote a record, that is cut off.
 func openDisk(folder string) *disk {
@@ -27,13 +27,13 @@ func openDisk(folder string) *disk {
 	path := filepath.Join(folder, "log")
 	d := &disk{raft.NewMemoryStorage(), path, must(os.OpenFile(path, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600))}
 	all, read := must(os.ReadFile(path)), 0
-	for len(all)-read >= headBytes {
-		end := read + headBytes + int(binary.BigEndian.Uint32(all[read:]))
-		if end > len(all) || crc32.ChecksumIEEE(all[read+headBytes:end]) != binary.BigEndian.Uint32(all[read+4:]) {
+	for len(all)-read >= headerBytes {
+		end := read + headerBytes + int(binary.BigEndian.Uint32(all[read:]))
+		if end > len(all) || crc32.ChecksumIEEE(all[read+headerBytes:end]) != binary.BigEndian.Uint32(all[read+4:]) {
 			break
 		}
 		record := &raftpb.Message{}
-		must(0, proto.Unmarshal(all[read+headBytes:end], record))
+		must(0, proto.Unmarshal(all[read+headerBytes:end], record))
 		if !raft.IsEmptySnap(record.Snapshot) {
 			must(0, d.ApplySnapshot(record.Snapshot))
 		}
@@ -75,8 +75,8 @@ func (d *disk) write(state *raftpb.HardState, entries []*raftpb.Entry, mustSync 
 
 func write(file *os.File, record *raftpb.Message) {
 	data := must(proto.Marshal(record))
-	head := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(len(data))), crc32.ChecksumIEEE(data))
-	must(file.Write(append(head, data...)))
+	header := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(len(data))), crc32.ChecksumIEEE(data))
+	must(file.Write(append(header, data...)))
 }
 
 // shorten replaces the file by one that has the snapshot and the entries after it.

@@ -100,9 +100,9 @@ func (n *node) send() error {
 	body, frames := io.Pipe()
 	ended := make(chan error, 1)
 	go func() {
-		answer, err := http.Post(n.sidecar+"/v1/messages", "application/octet-stream", body)
+		response, err := http.Post(n.sidecar+"/v1/messages", "application/octet-stream", body)
 		if err == nil {
-			err = said(answer)
+			err = said(response)
 		}
 		body.Close()
 		ended <- err
@@ -126,12 +126,12 @@ func (n *node) send() error {
 
 // read gives step what comes, until the sidecar ends, or a newer reader takes over.
 func (n *node) read() error {
-	answer, err := n.get("/v1/messages")
+	response, err := n.get("/v1/messages")
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	in := bufio.NewReaderSize(answer.Body, 64<<10)
+	defer response.Body.Close()
+	in := bufio.NewReaderSize(response.Body, 64<<10)
 	for {
 		var length uint64
 		if err := binary.Read(in, binary.BigEndian, &length); err != nil {
@@ -151,13 +151,13 @@ func (n *node) read() error {
 
 // listen hears what Raft wants to know besides messages, until the sidecar ends.
 func (n *node) listen() error {
-	answer, err := n.get("/v1/events")
+	response, err := n.get("/v1/events")
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	name := ""
-	lines := bufio.NewScanner(answer.Body)
+	lines := bufio.NewScanner(response.Body)
 	for lines.Scan() {
 		switch field, value, _ := strings.Cut(lines.Text(), ":"); field {
 		case "event":
@@ -170,7 +170,7 @@ func (n *node) listen() error {
 			n.happened(name, data)
 		}
 	}
-	return fmt.Errorf("the sidecar ended its answer: %v", lines.Err())
+	return fmt.Errorf("the sidecar ended its response: %v", lines.Err())
 }
 
 func again(what string, do func() error) {
@@ -180,27 +180,27 @@ func again(what string, do func() error) {
 	}
 }
 
-func said(answer *http.Response) error {
-	defer answer.Body.Close()
-	words, _ := io.ReadAll(answer.Body) // whatever there is
-	return fmt.Errorf("%s %s", answer.Status, words)
+func said(response *http.Response) error {
+	defer response.Body.Close()
+	words, _ := io.ReadAll(response.Body) // whatever there is
+	return fmt.Errorf("%s %s", response.Status, words)
 }
 
 func (n *node) get(path string) (*http.Response, error) {
-	answer, err := http.Get(n.sidecar + path)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = said(answer)
+	response, err := http.Get(n.sidecar + path)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = said(response)
 	}
-	return answer, err
+	return response, err
 }
 
 func (n *node) getJSON(path string, into any) error {
-	answer, err := n.get(path)
+	response, err := n.get(path)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	return json.NewDecoder(answer.Body).Decode(into)
+	defer response.Body.Close()
+	return json.NewDecoder(response.Body).Decode(into)
 }
 
 func id(hex string) *uint64 {

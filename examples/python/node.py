@@ -28,15 +28,15 @@ class Sidecar:
         self.headers = {"Authorization": "Bearer " + token} if token else {}
 
     def lines(self, path, accept="application/json", method="GET", body=None):
-        """Makes a request; yields the lines of its answer."""
+        """Makes a request; yields the lines of its response."""
         connection = http.client.HTTPConnection(self.address.hostname, self.address.port)
         try:
             headers = {"Accept": accept, "Content-Type": "application/json", **self.headers}
             connection.request(method, path, body, headers)
-            answer = connection.getresponse()
-            if answer.status != 200:
-                raise OSError("%s %s: %d %s" % (method, path, answer.status, answer.read().decode()))
-            yield from answer
+            response = connection.getresponse()
+            if response.status != 200:
+                raise OSError("%s %s: %d %s" % (method, path, response.status, response.read().decode()))
+            yield from response
         finally:
             connection.close()
 
@@ -46,8 +46,8 @@ class Sidecar:
 
     def send(self, message):
         """Sends one message; returns whether the sidecar took it, or dropped it as Raft allows."""
-        answer = self.lines("/v1/messages", method="POST", body=json.dumps(message))
-        return json.loads(b"".join(answer))["accepted"] == 1
+        response = self.lines("/v1/messages", method="POST", body=json.dumps(message))
+        return json.loads(b"".join(response))["accepted"] == 1
 
     def messages(self):
         """Yields what comes, until the sidecar ends, or a newer reader takes over."""
@@ -108,7 +108,7 @@ def again(what, do):
     while True:
         try:
             do()
-            print("%s: the sidecar ended its answer; again" % what, file=sys.stderr)
+            print("%s: the sidecar ended its response; again" % what, file=sys.stderr)
         except (OSError, ValueError, http.client.HTTPException) as e:
             print("%s: %s; again" % (what, e), file=sys.stderr)
         time.sleep(1)

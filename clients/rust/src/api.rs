@@ -90,7 +90,7 @@ impl Api {
         path: &str,
         headers: &[(&str, &str)],
         body: B,
-    ) -> Result<Answer, Error>
+    ) -> Result<ResponseBody, Error>
     where
         B: Body<Data = Bytes> + Send + 'static,
         B::Error: Into<Box<dyn AnyError + Send + Sync>>,
@@ -110,11 +110,11 @@ impl Api {
         let connection = Connection(tokio::spawn(async move { drop(connection.await) }));
         let response = sender.send_request(request).await.map_err(told)?;
         let status = response.status();
-        let mut answer = Answer { body: response.into_body(), buffer: BytesMut::new(), _connection: connection };
+        let mut response = ResponseBody { body: response.into_body(), buffer: BytesMut::new(), _connection: connection };
         if status.is_success() {
-            return Ok(answer);
+            return Ok(response);
         }
-        let text = answer.text().await?;
+        let text = response.text().await?;
         let error =
             serde_json::from_slice::<Value>(&text).ok().and_then(|json| Some(json["error"].as_str()?.to_string()));
         let text = error.unwrap_or_else(|| String::from_utf8_lossy(&text).into_owned());
@@ -151,13 +151,13 @@ impl Drop for Connection {
     }
 }
 
-pub(crate) struct Answer {
+pub(crate) struct ResponseBody {
     body: Incoming,
     buffer: BytesMut,
     _connection: Connection,
 }
 
-impl Answer {
+impl ResponseBody {
     /// The next piece of the body, or none at its end.
     pub async fn piece(&mut self) -> Result<Option<Bytes>, Error> {
         while let Some(frame) = self.body.frame().await {
@@ -188,7 +188,7 @@ impl Answer {
     }
 
     async fn more(&mut self) -> Result<(), Error> {
-        let piece = self.piece().await?.ok_or_else(|| io::Error::other("the sidecar ended its answer"))?;
+        let piece = self.piece().await?.ok_or_else(|| io::Error::other("the sidecar ended its response"))?;
         self.buffer.reserve(piece.len().max(CHUNK_BYTES));
         self.buffer.extend_from_slice(&piece);
         Ok(())

@@ -28,11 +28,11 @@ impl Links {
         self.check_identity().await?;
         let last = [("Last-Event-ID", heard.last_id.as_str())];
         let headers = if heard.last_id.is_empty() { &last[..0] } else { &last };
-        let mut answer = self.api.request(Method::GET, "/v1/events", headers, Empty::new()).await?;
+        let mut response = self.api.request(Method::GET, "/v1/events", headers, Empty::new()).await?;
         self.connected(link);
         let (mut name, mut id) = (String::new(), String::new());
         loop {
-            let line = answer.line().await?;
+            let line = response.line().await?;
             let (field, value) = line.split_once(": ").unwrap_or((&line, ""));
             match field {
                 "event" => name = value.into(),

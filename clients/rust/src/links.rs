@@ -153,15 +153,15 @@ impl Links {
     /// One GET of all messages, until the sidecar ends it.
     async fn receive(&self, link: &mut Link) -> Result<Infallible, Error> {
         self.check_identity().await?;
-        let mut answer = self.api.request(Method::GET, MESSAGES, &[], Empty::new()).await?;
+        let mut response = self.api.request(Method::GET, MESSAGES, &[], Empty::new()).await?;
         self.connected(link);
         loop {
-            let length = answer.take(size_of::<u64>()).await?.get_u64();
+            let length = response.take(size_of::<u64>()).await?.get_u64();
             if length > MAX_MESSAGE_BYTES {
                 let text = format!("a message of {length} bytes, above the limit of {MAX_MESSAGE_BYTES}");
                 return Err(io::Error::other(format!("the sidecar announces {text}")).into());
             }
-            let bytes = answer.take(length as usize).await?;
+            let bytes = response.take(length as usize).await?;
             let mut message = Message::default();
             message
                 .merge_from_bytes(&bytes)

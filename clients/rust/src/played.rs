@@ -89,7 +89,7 @@ impl Played {
         thread::spawn(move || {
             loop {
                 let (connection, script) = (accept(), script.clone());
-                thread::spawn(move || script.answer(connection));
+                thread::spawn(move || script.serve(connection));
             }
         });
         played
@@ -108,7 +108,7 @@ impl Played {
 }
 
 impl Script {
-    fn answer(&self, connection: Box<dyn Connection>) {
+    fn serve(&self, connection: Box<dyn Connection>) {
         let mut request = BufReader::new(connection);
         let first = line(&mut request);
         let headers: Vec<String> =
@@ -170,11 +170,11 @@ fn line(from: &mut impl BufRead) -> String {
     line.trim_end().to_string()
 }
 
-/// The body ends with the connection, unless the head has its length.
-fn respond(to: &mut BufReader<Box<dyn Connection>>, head: &str, body: &[u8]) {
-    let answer = [format!("HTTP/1.1 {head}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
+/// The body ends with the connection, unless the headers have its length.
+fn respond(to: &mut BufReader<Box<dyn Connection>>, header: &str, body: &[u8]) {
+    let response = [format!("HTTP/1.1 {header}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
     // The client may have gone.
-    drop(to.get_mut().write_all(&answer));
+    drop(to.get_mut().write_all(&response));
 }
 
 fn pass(texts: &Mutex<Receiver<Vec<u8>>>, to: &mut BufReader<Box<dyn Connection>>) {
@@ -195,11 +195,11 @@ impl Body {
         let mut taken = Vec::new();
         while taken.len() < length {
             if self.length == 0 {
-                let mut head = String::new();
-                if !self.is_chunked || from.read_line(&mut head).ok()? == 0 {
+                let mut header = String::new();
+                if !self.is_chunked || from.read_line(&mut header).ok()? == 0 {
                     return None;
                 }
-                self.length = usize::from_str_radix(head.trim_end(), 16).unwrap();
+                self.length = usize::from_str_radix(header.trim_end(), 16).unwrap();
                 if self.length == 0 {
                     self.is_chunked = false;
                     return None;

@@ -41,19 +41,19 @@ impl Client {
         }
         self.links.inbox.snapshot_began(letter.to, Way::WithData);
         let (chunks, body) = mpsc::channel(CHUNKS);
-        let answer =
+        let response =
             self.spawn(
                 |links| async move { links.api.request(Method::POST, SNAPSHOTS, &[], Posted(body)).await.map(drop) },
             );
         let written = write(message, &mut data, &chunks);
         drop(chunks);
-        let answer = wait(answer);
+        let response = wait(response);
         // If the peer has not taken it, that is an event too.
-        if !matches!(answer, Ok(()) | Err(Error::Refused { status: 502, .. })) {
+        if !matches!(response, Ok(()) | Err(Error::Refused { status: 502, .. })) {
             self.links.inbox.snapshot_ended(letter.to, SnapshotStatus::Failure);
         }
         written?;
-        answer
+        response
     }
 
     /// Gives `take` the snapshot data that came with a MsgSnapshot, and then deletes it from the sidecar.
@@ -71,14 +71,14 @@ impl Client {
         let (begun, getting) = oneshot::channel();
         let from = path.clone();
         drop(self.spawn(|links| async move {
-            let answer = links.api.request(Method::GET, &from, &[], Empty::new()).await;
-            let mut answer = match answer {
-                Ok(answer) => answer,
+            let response = links.api.request(Method::GET, &from, &[], Empty::new()).await;
+            let mut response = match response {
+                Ok(response) => response,
                 Err(reason) => return begun.send(Err(reason)).map_err(drop),
             };
             begun.send(Ok(())).map_err(drop)?;
             loop {
-                let chunk = answer.piece().await.map(Option::unwrap_or_default).map_err(io::Error::other);
+                let chunk = response.piece().await.map(Option::unwrap_or_default).map_err(io::Error::other);
                 let is_last = !matches!(&chunk, Ok(bytes) if !bytes.is_empty());
                 chunks.send(chunk).await.map_err(drop)?;
                 if is_last {
@@ -97,15 +97,15 @@ impl Client {
     where
         F: Future<Output = T> + Send + 'static,
     {
-        let (answer, answered) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let task = task(self.links.clone());
-        self.runtime.spawn(async move { drop(answer.send(task.await)) });
-        answered
+        self.runtime.spawn(async move { drop(sender.send(task.await)) });
+        receiver
     }
 }
 
-fn wait<T>(answer: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
-    answer.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
+fn wait<T>(response: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
+    response.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
 /// Writes a frame with the message, and after it the snapshot data. If nobody reads any more, the response of the sidecar says why.

@@ -29,10 +29,10 @@ impl Disk {
         let mut disk = Disk { path, file, state, snapshot, entries };
         let all = fs::read(&disk.path)?;
         let mut rest = &all[..];
-        while let Some((head, record)) = rest.split_at_checked(8) {
-            let length = u32::from_be_bytes(head[..4].try_into()?) as usize;
+        while let Some((header, record)) = rest.split_at_checked(8) {
+            let length = u32::from_be_bytes(header[..4].try_into()?) as usize;
             let Some((bytes, next)) = record.split_at_checked(length) else { break };
-            if crc32fast::hash(bytes).to_be_bytes() != head[4..] {
+            if crc32fast::hash(bytes).to_be_bytes() != header[4..] {
                 break;
             }
             let mut record = Message::parse_from_bytes(bytes)?;
@@ -87,8 +87,8 @@ fn record(state: &HardState, entries: &[Entry], snapshot: Snapshot) -> Result<Ve
     record.set_entries(entries.to_vec().into());
     record.set_snapshot(snapshot);
     let bytes = record.write_to_bytes()?;
-    let head = [(bytes.len() as u32).to_be_bytes(), crc32fast::hash(&bytes).to_be_bytes()].concat();
-    Ok([head, bytes].concat())
+    let header = [(bytes.len() as u32).to_be_bytes(), crc32fast::hash(&bytes).to_be_bytes()].concat();
+    Ok([header, bytes].concat())
 }
 
 impl Storage for Disk {

@@ -56,8 +56,8 @@ fn serve(server: &Server, events: &Sender<Event>) {
             if request.as_reader().read_to_string(&mut body).is_ok() {
                 let (result, applied) = channel();
                 drop(events.send(Event::Request(what, body, result)));
-                let answer = applied.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err("it may be applied or not".into()));
-                let (status, text) = answer.map_or_else(|reason| (503, reason.to_string()), |text| (200, text));
+                let outcome = applied.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err("it may be applied or not".into()));
+                let (status, text) = outcome.map_or_else(|reason| (503, reason.to_string()), |text| (200, text));
                 // The user may have gone.
                 drop(request.respond(Response::from_string(text).with_status_code(status)));
             }

@@ -71,7 +71,7 @@ impl Store {
                         let id = rand::random::<[u8; 8]>().to_vec();
                         match self.ask(id.clone(), &what, body) {
                             Ok(None) => drop(self.waiting.insert(id, (Instant::now(), result))),
-                            answer => drop(result.send(answer.map(Option::unwrap_or_default))),
+                            outcome => drop(result.send(outcome.map(Option::unwrap_or_default))),
                         }
                     }
                 }

@@ -42,7 +42,7 @@ class ForwarderTest {
     }
 
     @Test
-    void shouldPassTheHeadOnUnchangedWhenAMemberAsks() {
+    void shouldPassTheHeadersOnUnchangedWhenAMemberAsks() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(
                     "GET /members?x=%2Fy&z HTTP/1.1\nHost: somewhere\nX-Etcd-Cluster-ID: cafe\nX-Twice: 1\nX-Twice: 2\n\n");
@@ -120,7 +120,7 @@ class ForwarderTest {
     }
 
     @Test
-    void shouldDropWhatIsForOneHopOnlyWhenItPassesHeads() {
+    void shouldDropWhatIsForOneHopOnlyWhenItPassesHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /leases HTTP/1.1\nHost: a\nConnection: keep-alive, X-Mine\nX-Mine: 1\nTE: trailers\n\n");
             try (RawConnection next = origin.accept()) {

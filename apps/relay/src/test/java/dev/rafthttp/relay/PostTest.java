@@ -157,7 +157,7 @@ class PostTest extends RelayFixture {
     /** WIRE: etcd stops for good at any 403 to a post. */
     @ParameterizedTest
     @ValueSource(strings = {"RBAC: access denied", "", "cannot process message to mismatch member\n"})
-    void shouldAnswer502WithItsWordsWhenAProxyForbids(String words) {
+    void shouldRespond502WithItsWordsWhenAProxyForbids(String words) {
         assertThat(responseTo403(words))
                 .startsWith("HTTP/1.1 502 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
@@ -166,7 +166,7 @@ class PostTest extends RelayFixture {
     }
 
     @Test
-    void shouldAnswer400AsEtcdWhenTheBodyIsNoMessage() {
+    void shouldRespond400AsEtcdWhenTheBodyIsNoMessage() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
             assertThat(client.head())
@@ -180,7 +180,7 @@ class PostTest extends RelayFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
-    void shouldAnswer415WhenTheBodyIsEncoded(String path) {
+    void shouldRespond415WhenTheBodyIsEncoded(String path) {
         try (RawConnection client = RawConnection.to(frontend)) {
             String encoded = withLength().replace("/raft", path).replace("\n\n", "\nContent-Encoding: gzip\n\n");
             client.send(encoded).send(MESSAGE);
@@ -250,7 +250,7 @@ class PostTest extends RelayFixture {
     }
 
     @Test
-    void shouldAnswer413BeforeTheBodyWhenItIsAnnouncedAboveTheLimit() {
+    void shouldRespond413BeforeTheBodyWhenItIsAnnouncedAboveTheLimit() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(head("Content-Length: " + (HeapLimits.OF_JVM.postBytes() + 1)));
             assertThat(client.head()).startsWith("HTTP/1.1 413 ");
@@ -285,7 +285,7 @@ class PostTest extends RelayFixture {
 
     /** A client that writes all of its request before it reads. */
     @Test
-    void shouldBeHeardToAnswer413WhenTheWholeBodyIsWrittenFirst() {
+    void shouldBeHeardToRespond413WhenTheWholeBodyIsWrittenFirst() {
         byte[] piece = new byte[1 << 20];
         int pieces = (HeapLimits.OF_JVM.postBytes() >> 20) + 8;
         try (RawConnection client = RawConnection.to(frontend)) {

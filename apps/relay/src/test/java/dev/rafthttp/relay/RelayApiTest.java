@@ -245,12 +245,12 @@ class RelayApiTest {
     @Test
     void shouldChangeNothingWhenAFrontendIsTaken() throws Exception {
         try (ScriptedOrigin squatter = new ScriptedOrigin()) {
-            HttpResponse<String> reply = ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
-            assertThat(reply.statusCode()).isEqualTo(409);
-            assertThat(error(reply)).isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
+            HttpResponse<String> httpResponse = ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
+            assertThat(httpResponse.statusCode()).isEqualTo(409);
+            assertThat(error(httpResponse)).isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
 
-            reply = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
-            assertThat(reply.statusCode()).isEqualTo(409);
+            httpResponse = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
+            assertThat(httpResponse.statusCode()).isEqualTo(409);
             assertThat(passes(frontend, target)).isTrue();
             assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
                     .containsExactly("a");
@@ -288,13 +288,13 @@ class RelayApiTest {
     }
 
     /** What the member behind {@link #frontend} is answered when it asks another member's proxy for a stream. */
-    private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String reply) {
+    private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String httpResponse) {
         try (RawConnection client = RawConnection.to(frontendOfB)) {
             client.send("GET /raft/stream/msgapp/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             try (RawConnection next = b.accept()) {
                 next.head();
-                next.send(reply);
+                next.send(httpResponse);
             }
             return Integer.parseInt(client.head().substring("HTTP/1.1 ".length(), "HTTP/1.1 200".length()));
         }
@@ -409,8 +409,8 @@ class RelayApiTest {
     }
 
     private void assertBad(String path, String body, String message) throws IOException, InterruptedException {
-        HttpResponse<String> reply = ask("PUT", path, body);
-        assertThat(reply.statusCode()).as(body).isEqualTo(400);
-        assertThat(error(reply)).contains(message);
+        HttpResponse<String> httpResponse = ask("PUT", path, body);
+        assertThat(httpResponse.statusCode()).as(body).isEqualTo(400);
+        assertThat(error(httpResponse)).contains(message);
     }
 }

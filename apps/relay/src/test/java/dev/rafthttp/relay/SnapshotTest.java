@@ -1,6 +1,6 @@
 package dev.rafthttp.relay;
 
-import static dev.rafthttp.relay.fixture.Relays.snapshotHead;
+import static dev.rafthttp.relay.fixture.Relays.snapshotHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,7 +49,7 @@ class SnapshotTest extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
-                chunk(client, snapshotHead());
+                chunk(client, snapshotHeader());
                 assertThat(tap.body().findFirst().orElseThrow())
                         .contains("MsgSnap")
                         .contains("b → a");
@@ -64,7 +64,7 @@ class SnapshotTest extends RelayFixture {
 
     @Test
     void shouldPassEachPieceOnAtOnceAndCountTheMessageWhenItComesByteForByte() {
-        byte[] head = snapshotHead();
+        byte[] head = snapshotHeader();
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
@@ -92,8 +92,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, snapshotHead());
-                next.bytes(snapshotHead().length);
+                chunk(client, snapshotHeader());
+                next.bytes(snapshotHeader().length);
                 client.reset();
                 assertThat(next.rest()).as("not the last chunk").doesNotContain("0\r\n");
             }
@@ -107,8 +107,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, snapshotHead());
-                next.bytes(snapshotHead().length);
+                chunk(client, snapshotHeader());
+                next.bytes(snapshotHeader().length);
                 next.reset();
             }
             assertThat(client.rest()).doesNotContain("HTTP/1.1 2");
@@ -116,7 +116,7 @@ class SnapshotTest extends RelayFixture {
     }
 
     @Test
-    void shouldPassTheRefusalOnBeforeTheBodyWhenTheMemberRefusesTheHead() {
+    void shouldPassTheRefusalOnBeforeTheBodyWhenTheMemberRefusesTheHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
@@ -129,7 +129,7 @@ class SnapshotTest extends RelayFixture {
     }
 
     @Test
-    void shouldAnswer502WithItsWordsWhenAProxyForbids() {
+    void shouldRespond502WithItsWordsWhenAProxyForbids() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
@@ -147,8 +147,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, snapshotHead());
-                next.bytes(snapshotHead().length);
+                chunk(client, snapshotHeader());
+                next.bytes(snapshotHeader().length);
                 next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
                 assertThat(client.head()).startsWith("HTTP/1.1 500 ");
                 assertThat(client.text(4)).isEqualTo("full");
@@ -165,8 +165,8 @@ class SnapshotTest extends RelayFixture {
             client.send(HEAD);
             try (RawConnection next = origin.accept()) {
                 next.head();
-                chunk(client, snapshotHead());
-                next.bytes(snapshotHead().length);
+                chunk(client, snapshotHeader());
+                next.bytes(snapshotHeader().length);
                 next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
                 if (memberHangsUp) {
                     next.endOutput();
@@ -207,7 +207,7 @@ class SnapshotTest extends RelayFixture {
     }
 
     @Test
-    void shouldNotAskForTheBodyWhenTheMemberRefusesTheHead() {
+    void shouldNotAskForTheBodyWhenTheMemberRefusesTheHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(HEAD.replace("\n\n", "\nExpect: 100-continue\n\n"));
             try (RawConnection next = origin.accept()) {
@@ -228,8 +228,8 @@ class SnapshotTest extends RelayFixture {
                 next.head();
                 next.send("HTTP/1.1 100 Continue\n\n");
                 assertThat(client.head()).startsWith("HTTP/1.1 100 ");
-                chunk(client, snapshotHead()).send("0\n\n");
-                assertThat(next.chunks()).isEqualTo(snapshotHead());
+                chunk(client, snapshotHeader()).send("0\n\n");
+                assertThat(next.chunks()).isEqualTo(snapshotHeader());
                 next.send("HTTP/1.1 204 No Content\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");

@@ -179,7 +179,7 @@ class AbsentNodeTest extends SidecarFixture {
         await().atMost(PATIENCE).until(() -> threads() < 20);
         assertThat(node().get("backpressured").getAsInt()).isEqualTo(held);
         for (Socket each : streams) {
-            // The head, and acknowledgements again and again: one chunk of them has 13 bytes.
+            // The headers, and acknowledgements again and again: one chunk of them has 13 bytes.
             assertThat(each.getInputStream().readNBytes(400)).hasSize(400);
         }
         assertThat(get(peerB.resolve(Protocol.PROBING_PATH)).statusCode()).isEqualTo(200);

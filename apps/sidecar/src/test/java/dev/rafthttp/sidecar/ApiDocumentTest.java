@@ -104,36 +104,36 @@ class ApiDocumentTest extends SidecarFixture {
         if (headers.length > 0) {
             request.headers(headers);
         }
-        HttpResponse<InputStream> reply = http.send(request.build(), BodyHandlers.ofInputStream());
-        running.add(0, reply.body());
-        String at = operation + " → " + reply.statusCode();
+        HttpResponse<InputStream> httpResponse = http.send(request.build(), BodyHandlers.ofInputStream());
+        running.add(0, httpResponse.body());
+        String at = operation + " → " + httpResponse.statusCode();
         JsonNode responses = document.at("/paths/"
                 + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method + "/responses");
-        assertThat(responses.has(String.valueOf(reply.statusCode()))).as(at).isTrue();
-        JsonNode response = resolved(responses.get(String.valueOf(reply.statusCode())));
+        assertThat(responses.has(String.valueOf(httpResponse.statusCode()))).as(at).isTrue();
+        JsonNode response = resolved(responses.get(String.valueOf(httpResponse.statusCode())));
         response.path("headers")
                 .properties()
-                .forEach(header -> assertThat(reply.headers().firstValue(header.getKey()))
+                .forEach(header -> assertThat(httpResponse.headers().firstValue(header.getKey()))
                         .as(at + " " + header.getKey())
                         .isPresent());
         if (method.equals("head")) {
             assertThat(response.has("content")).as(at).isFalse();
-            assertThat(reply.body().read()).as(at).isEqualTo(-1);
-            return reply.statusCode();
+            assertThat(httpResponse.body().read()).as(at).isEqualTo(-1);
+            return httpResponse.statusCode();
         }
-        String given = reply.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
+        String given = httpResponse.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
         if (!response.has("content")) {
             assertThat(given).as(at).isEmpty();
-            return reply.statusCode();
+            return httpResponse.statusCode();
         }
         assertThat(response.get("content").has(given)).as(at + " " + given).isTrue();
         if (given.equals("application/json")) {
-            JsonNode json = mapper.readTree(whole(reply.body()));
+            JsonNode json = mapper.readTree(whole(httpResponse.body()));
             assertThat(schema(response.get("content").get(given).get("schema")).validate(json))
                     .as(at + " " + json)
                     .isEmpty();
         }
-        return reply.statusCode();
+        return httpResponse.statusCode();
     }
 
     /** To the end, or to the end of the line that is an object, where the response goes on. */

@@ -38,7 +38,7 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswer405AndTheAllowedOnesWhenAPathHasNoSuchMethod() throws Exception {
+    void shouldRespond405AndTheAllowedOnesWhenAPathHasNoSuchMethod() throws Exception {
         a();
         Map<String, String> paths = Map.of(
                 "/v1/messages", "GET, HEAD, POST",
@@ -67,7 +67,7 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerHeadWithTheHeadOfGetAndNotReadMessages() throws Exception {
+    void shouldAnswerHeadWithTheHeadersOfGetAndNotReadMessages() throws Exception {
         a();
         for (String path : List.of("/v1/messages", "/v1/events", "/v1/tap", "/v1/peers", "/v1/peers/b", "/v1/status")) {
             HttpResponse<String> response = ask("HEAD", path, new byte[0]);

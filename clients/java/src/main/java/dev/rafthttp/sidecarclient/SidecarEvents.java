@@ -98,7 +98,7 @@ final class SidecarEvents implements LongRequest.Attempt {
 
     /**
      * A new run of the sidecar knows nothing of the snapshots of the former run, which therefore count as failed. Every
-     * peer counts as unreachable from the end of the former answer until the sidecar says otherwise.
+     * peer counts as unreachable from the end of the former response until the sidecar says otherwise.
      */
     private void began(String newRun) {
         if (run != null && !run.equals(newRun)) {

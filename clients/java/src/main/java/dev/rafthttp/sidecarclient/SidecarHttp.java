@@ -132,7 +132,7 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a {@code GET}; returns with the head of its response, after at most 5 s.
+     * Sends a {@code GET}; returns with the headers of its response, after at most 5 s.
      *
      * @param path the path, and the query if there is one
      * @param headers the headers of the request, by name
@@ -144,9 +144,9 @@ public final class SidecarHttp implements AutoCloseable {
         Request request = request(HttpMethod.GET, path).headers(fields -> headers.forEach(fields::put));
         InputStreamResponseListener listener = new InputStreamResponseListener();
         request.send(listener);
-        Answer response = new Answer(request, listener.getInputStream());
+        ResponseBody response = new ResponseBody(request, listener.getInputStream());
         try {
-            awaitHead(listener, response);
+            awaitHeaders(listener, response);
             return response;
         } catch (IOException | InterruptedException e) {
             response.close();
@@ -170,13 +170,13 @@ public final class SidecarHttp implements AutoCloseable {
         return response.getContentAsString();
     }
 
-    private static void awaitHead(InputStreamResponseListener response, InputStream body)
+    private static void awaitHeaders(InputStreamResponseListener response, InputStream body)
             throws IOException, InterruptedException {
         try {
-            Response head = response.get(RESPONSE_SECONDS, TimeUnit.SECONDS);
-            if (head.getStatus() != HttpStatus.OK_200) {
+            Response headers = response.get(RESPONSE_SECONDS, TimeUnit.SECONDS);
+            if (headers.getStatus() != HttpStatus.OK_200) {
                 byte[] refusal = body.readNBytes(MAX_REFUSAL_BYTES);
-                throw refused(head.getStatus(), new String(refusal, StandardCharsets.UTF_8));
+                throw refused(headers.getStatus(), new String(refusal, StandardCharsets.UTF_8));
             }
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e);
@@ -210,10 +210,10 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /** The body of a response. Closing it ends the connection. */
-    private static final class Answer extends FilterInputStream {
+    private static final class ResponseBody extends FilterInputStream {
         private final Request request;
 
-        Answer(Request request, InputStream body) {
+        ResponseBody(Request request, InputStream body) {
             super(body);
             this.request = request;
         }

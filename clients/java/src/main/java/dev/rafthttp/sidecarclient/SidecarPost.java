@@ -13,7 +13,7 @@ import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.io.Content;
 
 /**
- * One {@code POST} with a body that is written piece by piece. Any answer of the sidecar ends it, even before the end of the body.
+ * One {@code POST} with a body that is written piece by piece. Any response of the sidecar ends it, even before the end of the body.
  *
  * <p>Written by one thread.
  */
@@ -22,12 +22,12 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     private static final String CONTENT_TYPE = "application/octet-stream";
 
     private final AsyncRequestContent body = new AsyncRequestContent(CONTENT_TYPE);
-    private final CompletableFuture<Answer> reply = new CompletableFuture<>();
+    private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private final Request request;
     private final Runnable ended;
 
     /** The sidecar's response. */
-    record Answer(int status, String text) {}
+    record Outcome(int status, String text) {}
 
     /** @param ended called when the post has ended, perhaps several times, on a thread that must not be blocked */
     SidecarPost(SidecarHttp http, String path, Runnable ended) {
@@ -36,7 +36,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
         this.ended = ended;
     }
 
-    /** Sends the head. */
+    /** Sends the headers. */
     void open() {
         request.send(this);
     }
@@ -60,9 +60,9 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
      *
      * @throws IOException if the post ends without one
      */
-    Answer reply() throws IOException, InterruptedException {
+    Outcome outcome() throws IOException, InterruptedException {
         try {
-            return reply.get();
+            return outcome.get();
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e.getCause());
         }
@@ -70,20 +70,20 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
 
     @Override
     public void onSuccess(Response response) {
-        reply.complete(new Answer(response.getStatus(), String.valueOf(getContentAsString())));
+        outcome.complete(new Outcome(response.getStatus(), String.valueOf(getContentAsString())));
         ended(new IOException("it answered " + response.getStatus()));
     }
 
     @Override
     public void onFailure(Response response, Throwable failure) {
-        reply.completeExceptionally(failure);
+        outcome.completeExceptionally(failure);
         ended(failure);
     }
 
     @Override
     public void onComplete(Result result) {
         if (result.isFailed()) {
-            reply.completeExceptionally(result.getFailure());
+            outcome.completeExceptionally(result.getFailure());
             ended(result.getFailure());
         }
     }

@@ -71,7 +71,7 @@ final class SidecarSender implements LongRequest.Attempt {
             connected.run();
             tellDropped();
             write(own, post);
-            SidecarPost.Answer response = post.reply();
+            SidecarPost.Outcome response = post.outcome();
             throw SidecarHttp.refused(response.status(), response.text());
         } finally {
             dropped.add(own.close());

@@ -65,7 +65,7 @@ final class SidecarSnapshots {
                 // Either there is a response, or none will come.
                 post.hangUp();
             }
-            SidecarPost.Answer response = post.reply();
+            SidecarPost.Outcome response = post.outcome();
             isToBeTold =
                     response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
             if (response.status() != HttpStatus.ACCEPTED_202) {

@@ -107,7 +107,7 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
-        // The head of a post may still be on its way.
+        // The headers of a post may still be on its way.
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(sidecar.authorizations)
                         .hasSizeGreaterThanOrEqualTo(6)

@@ -69,7 +69,7 @@ public final class MicroRaftCallback implements RaftCallback {
         return false;
     }
 
-    /** Only logs, because MicroRaft itself notices missing answers. */
+    /** Only logs, because MicroRaft itself notices missing responses. */
     @Override
     public void reportUnreachable(MemberId id) {
         LOG.debug("member {}: member {} is unreachable", member, id);

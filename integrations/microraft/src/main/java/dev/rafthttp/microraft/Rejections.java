@@ -22,7 +22,7 @@ final class Rejections {
 
     private final RaftpbMapping mapping;
 
-    /** By follower, because a second answer to the same request would meet a leader that has gone on. */
+    /** By follower, because a second response to the same request would meet a leader that has gone on. */
     private final Map<Long, Rejected> latest = new ConcurrentHashMap<>();
 
     private record Rejected(long term, long nextIndex) {}

@@ -72,7 +72,7 @@ public final class PagedResponse extends IteratingCallback {
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
     }
 
-    /** Sends the head of the response, and the first page if there is one. */
+    /** Sends the headers of the response, and the first page if there is one. */
     public void open() {
         iterate();
         try {

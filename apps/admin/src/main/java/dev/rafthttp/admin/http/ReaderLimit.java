@@ -12,7 +12,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Refuses readers beyond a number, where answers last as long as their readers stay. Each reader costs memory, and time for
+ * Refuses readers beyond a number, where responses last as long as their readers stay. Each reader costs memory, and time for
  * each message that passes.
  */
 public final class ReaderLimit extends Handler.Wrapper {

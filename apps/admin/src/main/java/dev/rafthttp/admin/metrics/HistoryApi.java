@@ -69,7 +69,7 @@ public final class HistoryApi extends Handler.Wrapper {
             return Instant.parse(time);
         } catch (DateTimeParseException e) {
             throw new IllegalArgumentException(
-                    AFTER + " " + time + ": expected a time of an earlier answer, such as 2026-12-24T12:00:00Z", e);
+                    AFTER + " " + time + ": expected a time of an earlier response, such as 2026-12-24T12:00:00Z", e);
         }
     }
 

@@ -104,11 +104,11 @@ public final class Tap {
             return;
         }
         TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT);
-        PagedResponse reply = new PagedResponse(
+        PagedResponse paged = new PagedResponse(
                 request, response, callback, queue, pageMaker(request.getComponents()), over -> remove(queue));
-        queue.reader(reply);
+        queue.reader(paged);
         add(queue);
-        reply.open();
+        paged.open();
     }
 
     private synchronized void add(TapQueue queue) {

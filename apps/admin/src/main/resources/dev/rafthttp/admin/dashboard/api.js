@@ -1,4 +1,4 @@
-// The API of the process that served this dashboard: its documents and its endless answers.
+// The API of the process that served this dashboard: its documents and its streaming responses.
 
 const TOKEN = "rafthttp-token";
 const needsToken = document.querySelector('meta[name="token"]').content === "needed";
@@ -16,19 +16,19 @@ async function ask(path, headers, signal) {
   if (needsToken && !token) {
     throw new NoToken("");
   }
-  const answer = await fetch(path, {
+  const response = await fetch(path, {
     headers: token ? { ...headers, Authorization: `Bearer ${token}` } : headers,
     cache: "no-store",
     signal,
   });
-  if (answer.status === 401) {
+  if (response.status === 401) {
     sessionStorage.removeItem(TOKEN);
     throw new NoToken("This is not the token.");
   }
-  if (!answer.ok) {
-    throw new Error(`${path} is answered ${answer.status}`);
+  if (!response.ok) {
+    throw new Error(`${path} is answered ${response.status}`);
   }
-  return answer;
+  return response;
 }
 
 /** A document of the API. A response that takes longer than the patience counts as none. */
@@ -36,11 +36,11 @@ export async function document_(path, patienceMillis = 10_000) {
   return (await ask(path, {}, AbortSignal.timeout(patienceMillis))).json();
 }
 
-/** Gives each line of an endless answer to a function, until the response ends or the signal aborts it. */
+/** Gives each line of an streaming response to a function, until the response ends or the signal aborts it. */
 export async function lines(path, headers, signal, opened, take) {
-  const answer = await ask(path, headers, signal);
+  const response = await ask(path, headers, signal);
   opened();
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {
     const { done, value } = await reader.read();

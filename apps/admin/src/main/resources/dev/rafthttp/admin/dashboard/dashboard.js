@@ -22,7 +22,7 @@ const snapshots = new Map();
 let cluster;
 let run;
 let seen = ALL_EVENTS;
-let lastAnswer;
+let lastResponse;
 let first;
 
 // What the dashboard shows.
@@ -173,10 +173,10 @@ function showTable(table, columns, rows, keyOf) {
   if (table.dataset.titles !== titles.join()) {
     table.dataset.titles = titles.join();
     table.dataset.numbers = shown.filter((each) => each.isNumber).length;
-    const head = shown.map((each, i) =>
+    const headers = shown.map((each, i) =>
       element("th", { role: "columnheader", scope: "col", class: each.isNumber ? "number" : "" }, titles[i]),
     );
-    table.tHead.replaceChildren(element("tr", { role: "row" }, ...head));
+    table.tHead.replaceChildren(element("tr", { role: "row" }, ...headers));
     table.tBodies[0].replaceChildren();
   }
   const make = () =>
@@ -309,7 +309,7 @@ let watching;
 
 async function refresh() {
   const status = await document_("/v1/status");
-  lastAnswer = new Date();
+  lastResponse = new Date();
   if (status.run !== run) {
     run = status.run;
     history.clear();
@@ -440,7 +440,7 @@ for (;;) {
     if (e instanceof NoToken) {
       await askForToken(e.message);
     } else if (document.visibilityState === "visible") {
-      live("bad", lastAnswer ? `No answer since ${time(lastAnswer)}` : "No answer");
+      live("bad", lastResponse ? `No response since ${time(lastResponse)}` : "No response");
       await new Promise((again) => setTimeout(again, 1000));
     }
   }

@@ -81,8 +81,8 @@ class ApiTlsTest {
     }
 
     private static String ask(SidecarHttp http, Map<String, String> headers) throws Exception {
-        try (InputStream reply = http.get("/v1/status", headers)) {
-            return new String(reply.readAllBytes(), StandardCharsets.UTF_8);
+        try (InputStream responseBody = http.get("/v1/status", headers)) {
+            return new String(responseBody.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 

@@ -33,7 +33,7 @@ class CrowdedApiTest {
     private final List<Socket> crowd = new ArrayList<>();
     private ApiServer server;
 
-    /** Answers {@code /last} with a head, and never ends that answer. */
+    /** Answers {@code /last} with headers, and never ends that response. */
     private static final class Lasting extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {

@@ -35,10 +35,10 @@ class PagedResponseTest {
     private final class Paging extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
-            PagedResponse reply = new PagedResponse(
+            PagedResponse paged = new PagedResponse(
                     request, response, callback, PagedResponseTest.this::next, turns::add, over -> {});
-            reply.open();
-            opened.complete(reply);
+            paged.open();
+            opened.complete(paged);
             return true;
         }
     }

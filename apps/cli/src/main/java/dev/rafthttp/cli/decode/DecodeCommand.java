@@ -80,7 +80,7 @@ public final class DecodeCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "the body without its HTTP head; - is standard input")
+            description = "the body without its HTTP headers; - is standard input")
     private @Nullable String capture;
 
     /** @param errors the errors found so far */

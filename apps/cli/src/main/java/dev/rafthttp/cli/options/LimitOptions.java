@@ -88,8 +88,8 @@ public class LimitOptions {
     @Option(
             names = REQUEST_HEADER_TIMEOUT,
             paramLabel = "TIME",
-            description = "how long the head of a peer's request may take (default 10s)")
-    public @Nullable String headTimeout;
+            description = "how long the headers of a peer's request may take (default 10s)")
+    public @Nullable String headerTimeout;
 
     @Option(
             names = MIN_BODY_RATE,
@@ -210,7 +210,7 @@ public class LimitOptions {
     private AccessLimits access(ValidationErrors errors) {
         AccessLimits usual = AccessLimits.OF_JVM;
         Duration headTime =
-                Values.duration(REQUEST_HEADER_TIMEOUT, headTimeout, errors).orElse(usual.headTime());
+                Values.duration(REQUEST_HEADER_TIMEOUT, headerTimeout, errors).orElse(usual.headTime());
         return new AccessLimits(
                 Values.number(
                         MAX_CONNECTIONS,

@@ -89,7 +89,7 @@ class LimitOptionsTest {
     void shouldTakeTheLimitsOfAccess() {
         options.connections = "64";
         options.memberConnections = "8";
-        options.headTimeout = "500ms";
+        options.headerTimeout = "500ms";
         options.bodyRate = "0";
         options.slowDelay = "100ms";
         options.requestRate = "50";
@@ -113,7 +113,7 @@ class LimitOptionsTest {
     @Test
     void shouldSayWhatIsWrongWithTheLimitsOfAccess() {
         options.connections = "15";
-        options.headTimeout = "10";
+        options.headerTimeout = "10";
         options.bodyRate = "-1";
         options.requestRate = "x";
 

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Passes a member proxy's requests, except the streams, on to the next hop, and the responses back; bodies pass as they arrive. It reads
- * {@code POST /raft} and the heads of snapshots, to check and count the messages.
+ * {@code POST /raft} and the headers of snapshots, to check and count the messages.
  *
  * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not answer, the sender's connection is
  * closed, as on a direct link: etcd would take a 502 for the member's own response.
@@ -156,10 +156,10 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .onRequestBegin(onward -> posts.begun(request));
     }
 
-    /** Adds only what the frontend's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged heads. */
+    /** Adds only what the frontend's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged headers. */
     @Override
     protected void addProxyHeaders(Request request, org.eclipse.jetty.client.Request onward) {
-        onward.headers(head -> head.add(HttpHeader.VIA, "1.1 " + relay));
+        onward.headers(headers -> headers.add(HttpHeader.VIA, "1.1 " + relay));
     }
 
     @Override
@@ -175,7 +175,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             Request request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
         return isPipeline(request) || isSnapshot(request)
                 ? new ResponseToPost((RelayedRequest) request, onward, response, callback)
-                : new Answer((RelayedRequest) request, onward, response, callback);
+                : new ResponseListener((RelayedRequest) request, onward, response, callback);
     }
 
     /**
@@ -185,14 +185,14 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * <p>Jetty only logs what its listeners throw, such as an OutOfMemoryError. Both sides would then wait for ever, so
      * the exchange is ended here.
      */
-    private class Answer extends ProxyResponseListener {
+    private class ResponseListener extends ProxyResponseListener {
         private final RelayedRequest request;
         private final org.eclipse.jetty.client.Request onward;
         private final Response response;
         private final Callback callback;
         private boolean early;
 
-        Answer(RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
+        ResponseListener(RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
             super(request, onward, response, callback);
             this.request = request;
             this.onward = onward;
@@ -202,32 +202,32 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         /** Replaces the date that Jetty gives each response by the next hop's. */
         @Override
-        public void onHeaders(org.eclipse.jetty.client.Response reply) {
-            super.onHeaders(reply);
-            String date = reply.getHeaders().get(HttpHeader.DATE);
+        public void onHeaders(org.eclipse.jetty.client.Response upstream) {
+            super.onHeaders(upstream);
+            String date = upstream.getHeaders().get(HttpHeader.DATE);
             if (date != null) {
                 response.getHeaders().put(HttpHeader.DATE, date);
             }
         }
 
         @Override
-        public void onContent(org.eclipse.jetty.client.Response reply, Content.Chunk chunk, Runnable demander) {
+        public void onContent(org.eclipse.jetty.client.Response upstream, Content.Chunk chunk, Runnable demander) {
             try {
-                write(reply, chunk, demander);
+                write(upstream, chunk, demander);
             } catch (RuntimeException | Error e) {
-                var ignored = reply.abort(e);
+                var ignored = upstream.abort(e);
             }
         }
 
         /** Writes a piece of the response. */
-        void write(org.eclipse.jetty.client.Response reply, Content.Chunk chunk, Runnable demander) {
-            super.onContent(reply, chunk, demander);
+        void write(org.eclipse.jetty.client.Response upstream, Content.Chunk chunk, Runnable demander) {
+            super.onContent(upstream, chunk, demander);
         }
 
         @Override
-        public void onSuccess(org.eclipse.jetty.client.Response reply) {
+        public void onSuccess(org.eclipse.jetty.client.Response upstream) {
             try {
-                writeEnd(reply);
+                writeEnd(upstream);
             } catch (RuntimeException | Error e) {
                 failed(e);
             }
@@ -238,8 +238,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
 
         /** Writes what is left of the response; this is its callback. */
-        void writeEnd(org.eclipse.jetty.client.Response reply) {
-            super.onSuccess(reply);
+        void writeEnd(org.eclipse.jetty.client.Response upstream) {
+            super.onSuccess(upstream);
         }
 
         @Override
@@ -265,7 +265,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * <p>WIRE: etcd takes any 403 on a post for its removal, and stops for good. A proxy's 403 has other reasons, and
      * becomes a 502 with the proxy's words.
      */
-    private final class ResponseToPost extends Answer {
+    private final class ResponseToPost extends ResponseListener {
         /** Longer than the words of a removal, and enough of a proxy's words for people. */
         private static final int MAX_BYTES = 256;
 
@@ -281,15 +281,15 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
 
         @Override
-        public void onBegin(org.eclipse.jetty.client.Response reply) {
+        public void onBegin(org.eclipse.jetty.client.Response upstream) {
             posts.answering(request);
-            super.onBegin(reply);
+            super.onBegin(upstream);
         }
 
         @Override
-        void write(org.eclipse.jetty.client.Response reply, Content.Chunk chunk, Runnable demander) {
-            if (reply.getStatus() != HttpStatus.FORBIDDEN_403) {
-                super.write(reply, chunk, demander);
+        void write(org.eclipse.jetty.client.Response upstream, Content.Chunk chunk, Runnable demander) {
+            if (upstream.getStatus() != HttpStatus.FORBIDDEN_403) {
+                super.write(upstream, chunk, demander);
                 return;
             }
             ByteBuffer piece = chunk.getByteBuffer().slice();
@@ -300,9 +300,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
 
         @Override
-        void writeEnd(org.eclipse.jetty.client.Response reply) {
-            if (reply.getStatus() != HttpStatus.FORBIDDEN_403) {
-                super.writeEnd(reply);
+        void writeEnd(org.eclipse.jetty.client.Response upstream) {
+            if (upstream.getStatus() != HttpStatus.FORBIDDEN_403) {
+                super.writeEnd(upstream);
                 return;
             }
             ByteString body = forbidden.toByteString();
@@ -321,35 +321,35 @@ public final class Forwarder extends ProxyHandler.Reverse {
     protected void onProxyToClientResponseComplete(
             Request request,
             org.eclipse.jetty.client.Request onward,
-            org.eclipse.jetty.client.Response reply,
+            org.eclipse.jetty.client.Response upstream,
             Response response,
             Callback callback) {
-        posts.answered(request, reply.getStatus());
-        super.onProxyToClientResponseComplete(request, onward, reply, response, callback);
+        posts.answered(request, upstream.getStatus());
+        super.onProxyToClientResponseComplete(request, onward, upstream, response, callback);
     }
 
     @Override
     protected void onProxyToClientResponseFailure(
             Request request,
             org.eclipse.jetty.client.Request onward,
-            org.eclipse.jetty.client.Response reply,
+            org.eclipse.jetty.client.Response upstream,
             Response response,
             Callback callback,
             Throwable failure) {
-        posts.answered(request, reply.getStatus());
+        posts.answered(request, upstream.getStatus());
         ((RelayedRequest) request).abandon();
-        super.onProxyToClientResponseFailure(request, onward, reply, response, callback, failure);
+        super.onProxyToClientResponseFailure(request, onward, upstream, response, callback, failure);
     }
 
     @Override
     protected void onServerToProxyResponseFailure(
             Request request,
             org.eclipse.jetty.client.Request onward,
-            org.eclipse.jetty.client.Response reply,
+            org.eclipse.jetty.client.Response upstream,
             Response response,
             Callback callback,
             Throwable failure) {
-        if (posts.answerRefused(request, response, callback)) {
+        if (posts.respondIfRefused(request, response, callback)) {
             return;
         }
         ((RelayedRequest) request).abandon();

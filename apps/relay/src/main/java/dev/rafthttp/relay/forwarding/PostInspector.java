@@ -78,7 +78,7 @@ public final class PostInspector {
 
     /**
      * @param removed whether a member has been removed from the cluster
-     * @param limits for posts, the heads of snapshots, and senders
+     * @param limits for posts, the headers of snapshots, and senders
      * @param received the memory for everything that all member proxies receive. One sender may take half of it
      * @param faults made on purpose
      */
@@ -105,7 +105,7 @@ public final class PostInspector {
         this.received = received;
     }
 
-    /** Decides about a post by its head. A snapshot that is not refused has a slot until its request ends. */
+    /** Decides about a post by its headers. A snapshot that is not refused has a slot until its request ends. */
     Optional<Refused> admit(Request request, boolean isSnapshot) {
         Optional<String> encoding = BodyType.encoding(request);
         if (encoding.isPresent()) {
@@ -117,7 +117,7 @@ public final class PostInspector {
         if (!isSnapshot) {
             return Optional.empty();
         }
-        // The member gets the head of a snapshot before the relay has read its message.
+        // The member gets the header of a snapshot before the relay has read its message.
         Optional<MemberId> peer = named(request).filter(this::isPeer);
         if (peer.isEmpty()) {
             return Optional.of(new Refused(
@@ -296,20 +296,20 @@ public final class PostInspector {
                         maxMessageBytes,
                         charge,
                         new BodyPace(access, System::nanoTime),
-                        head -> passes(request, head, charge),
+                        header -> passes(request, header, charge),
                         refused -> notInspected(request, refused)),
                 request.getHeaders().get(HttpHeader.CONTENT_TYPE));
     }
 
     /** Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no response. */
-    private boolean passes(Request request, ByteString head, MemoryBudget.Charge charge) {
-        Refusal refusal = inspect(request, head, charge, true);
+    private boolean passes(Request request, ByteString header, MemoryBudget.Charge charge) {
+        Refusal refusal = inspect(request, header, charge, true);
         if (refusal != null) {
             request.setAttribute(
                     REFUSAL,
                     new Refused(
                             refusal == Refusal.POST_NO_MESSAGE ? Refusal.SNAPSHOT_NO_MESSAGE : refusal,
-                            "a snapshot's message of " + head.size() + " bytes"));
+                            "a snapshot's message of " + header.size() + " bytes"));
         }
         return refusal == null && request.getAttribute(TAKEN) == null;
     }
@@ -325,7 +325,7 @@ public final class PostInspector {
      *
      * @return false if the request failed for another reason
      */
-    boolean answerRefused(Request request, Response response, Callback callback) {
+    boolean respondIfRefused(Request request, Response response, Callback callback) {
         if (!(request.getAttribute(REFUSAL) instanceof Refused refused)) {
             return false;
         }

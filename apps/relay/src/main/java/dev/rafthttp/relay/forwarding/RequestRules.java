@@ -15,7 +15,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 
 /**
- * Decides by its head whether a request may go on. A request that the member takes for a stream, a post or a snapshot
+ * Decides by its headers whether a request may go on. A request that the member takes for a stream, a post or a snapshot
  * must be one to the relay too. Otherwise it would pass every check, and arrive with the relay's certificate.
  */
 final class RequestRules {

@@ -13,7 +13,7 @@ import org.eclipse.jetty.io.Content;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot's body that passes the relay. Only its head is inspected: u64 length, Message. The snapshot data after it is
+ * A snapshot's body that passes the relay. Only its header is inspected: u64 length, Message. The snapshot data after it is
  * neither kept nor copied. If the message is refused or cannot be inspected, the body fails before the next hop has the
  * whole message, and the rest can be read from the source. A body that arrives too slowly fails too. Called by one thread
  * at a time.

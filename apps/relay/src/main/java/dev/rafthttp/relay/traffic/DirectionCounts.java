@@ -55,7 +55,7 @@ public final class DirectionCounts {
         inDoubt.add(messages);
     }
 
-    /** A post or the head of a snapshot was no message. */
+    /** A post or the header of a snapshot was no message. */
     public void undecodable() {
         undecodable.increment();
     }

@@ -19,7 +19,7 @@ import org.eclipse.jetty.io.Content;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Lets any body pass through what looks at the head of a snapshot on its way through the relay. */
+/** Lets any body pass through what looks at the header of a snapshot on its way through the relay. */
 public class SnapshotHeaderFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
     private static final int LIMIT = 4 << 10;

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public final class FramingError {
     /** Enough for a length and for the part of a message by which it can be recognized. */
-    private static final int HEAD_BYTES = 64;
+    private static final int PREFIX_BYTES = 64;
 
     private static final String EXPECTED =
             ": expected for each message its length as a big-endian u64, then the message";
@@ -27,20 +27,20 @@ public final class FramingError {
     private static final int VARINT_BITS = 7;
     private static final int MOST_VARINT_BYTES = 5;
 
-    private final ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
+    private final ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
 
     /** Keeps a copy of the body's first bytes. Does not change the buffer. */
     public void look(ByteBuffer arrived) {
-        if (head.hasRemaining()) {
+        if (prefix.hasRemaining()) {
             ByteBuffer some = arrived.duplicate();
-            some.limit(some.position() + Math.min(some.remaining(), head.remaining()));
-            head.put(some);
+            some.limit(some.position() + Math.min(some.remaining(), prefix.remaining()));
+            prefix.put(some);
         }
     }
 
     /** What the body's first frame looks like, and what is expected. Empty if no error is recognized. */
     public Optional<String> recognized() {
-        ByteBuffer bytes = head.duplicate().flip();
+        ByteBuffer bytes = prefix.duplicate().flip();
         // A message begins with its type or, without a type, with the next field. The type is tried first, because
         // every message without its first two bytes, which are the type, also begins with the next field.
         return looksLike(bytes, Message.TYPE_FIELD_NUMBER)
@@ -53,10 +53,10 @@ public final class FramingError {
      * either.
      */
     public Optional<String> reversed() {
-        if (head.position() < Long.BYTES) {
+        if (prefix.position() < Long.BYTES) {
             return Optional.empty();
         }
-        long reversed = Long.reverseBytes(head.getLong(0));
+        long reversed = Long.reverseBytes(prefix.getLong(0));
         return isLength(reversed)
                 ? Optional.of("as a little-endian number it would be " + reversed + EXPECTED)
                 : Optional.empty();

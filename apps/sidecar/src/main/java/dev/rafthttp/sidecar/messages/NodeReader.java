@@ -51,7 +51,7 @@ final class NodeReader implements Callback {
     private final Executor executor;
     private final Runnable drainTask = () -> drain(Integer.MAX_VALUE);
 
-    /** The token. It is taken at first, until the head of the response has been written. */
+    /** The token. It is taken at first, until the headers of the response have been written. */
     private final AtomicBoolean draining = new AtomicBoolean(true);
 
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -91,7 +91,7 @@ final class NodeReader implements Callback {
         this.lastWriteNanos = System.nanoTime();
     }
 
-    /** Sends the head of the response, and then the messages. */
+    /** Sends the headers of the response, and then the messages. */
     void open() {
         response.write(false, BufferUtil.EMPTY_BUFFER, this);
         watch.start();

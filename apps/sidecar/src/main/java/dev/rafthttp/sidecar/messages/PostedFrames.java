@@ -36,7 +36,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
     public boolean bytes(ByteBuffer arrived) {
         if (posted.isClosing()) {
             decoder.close();
-            posted.answerEarly();
+            posted.respondEarly();
             return false;
         }
         invalid.look(arrived);
@@ -112,7 +112,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
     public void end() {
         if (decoder.isAtFrameBoundary()) {
             decoder.close();
-            posted.reply();
+            posted.respond();
         } else {
             refuse(
                     HttpStatus.BAD_REQUEST_400,

@@ -30,7 +30,7 @@ public final class PostedJson implements RequestBody.Sink {
     public boolean bytes(ByteBuffer arrived) {
         if (posted.isClosing()) {
             objects.close();
-            posted.answerEarly();
+            posted.respondEarly();
             return false;
         }
         try {
@@ -81,7 +81,7 @@ public final class PostedJson implements RequestBody.Sink {
                     "the body ends at offset " + objects.offset()
                             + " without an object: expected one or more, each a raftpb.Message in JSON");
         } else {
-            posted.reply();
+            posted.respond();
         }
     }
 

@@ -101,12 +101,12 @@ public final class PostedMessages {
     }
 
     /** Answers with the counts. */
-    void reply() {
+    void respond() {
         Json.respond(response, callback, HttpStatus.OK_200, counts());
     }
 
     /** Answers with the counts before the end of the body. */
-    void answerEarly() {
+    void respondEarly() {
         RefusedBody.respond(request, response, callback, HttpStatus.OK_200, counts());
     }
 

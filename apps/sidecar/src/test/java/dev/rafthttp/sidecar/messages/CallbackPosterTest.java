@@ -38,7 +38,7 @@ class CallbackPosterTest {
         threads.shutdownNow();
     }
 
-    /** Answers every post with a head, and then a byte at a time, faster than any idle timeout. */
+    /** Answers every post with headers, and then a byte at a time, faster than any idle timeout. */
     private URI dripping(String head) throws IOException {
         ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         threads.execute(() -> {

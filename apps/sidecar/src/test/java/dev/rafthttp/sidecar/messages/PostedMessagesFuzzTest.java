@@ -47,13 +47,13 @@ public class PostedMessagesFuzzTest {
     private static final Outgoing OUTGOING = outgoing();
 
     /** How a body was answered, and what was sent until then. */
-    private record Outcome(int status, JsonObject reply, List<Message> sent) {
+    private record Outcome(int status, JsonObject responseBody, List<Message> sent) {
         /** Whether both say the same. An error may say more, the more of the body has arrived. */
         boolean isLike(Outcome other) {
             return sent.equals(other.sent)
-                    && reply.get("accepted").equals(other.reply.get("accepted"))
-                    && reply.get("dropped").equals(other.reply.get("dropped"))
-                    && reply.has("error") == other.reply.has("error");
+                    && responseBody.get("accepted").equals(other.responseBody.get("accepted"))
+                    && responseBody.get("dropped").equals(other.responseBody.get("dropped"))
+                    && responseBody.has("error") == other.responseBody.has("error");
         }
     }
 
@@ -77,9 +77,9 @@ public class PostedMessagesFuzzTest {
         if (!whole.isLike(cut)) {
             throw new AssertionError("whole: " + whole + "\ncut: " + cut);
         }
-        assertThat(whole.reply.get("accepted").getAsLong()).isEqualTo(whole.sent.size());
+        assertThat(whole.responseBody.get("accepted").getAsLong()).isEqualTo(whole.sent.size());
         assertThat(whole.status).isIn(200, 400, 413);
-        assertThat(whole.reply.has("error")).isEqualTo(whole.status != 200);
+        assertThat(whole.responseBody.has("error")).isEqualTo(whole.status != 200);
     }
 
     private static Outcome post(List<byte[]> pieces, Function<PostedMessages, RequestBody.Sink> format) {
