@@ -358,7 +358,7 @@ paths:
                     type: string
         "503":
           description: |
-            8 snapshots are being sent already, the sidecar is closing, or the heap has no room for the message. The rest of the
+            8 snapshots are being sent already, the sidecar is closing, or the message exceeds the memory limit. The rest of the
             body was not read.
           headers:
             Retry-After:

@@ -13,7 +13,7 @@ import (
 )
 
 func TestMessagesKeepTheirOrderInBothDirections(t *testing.T) {
-	sidecar := play(t)
+	sidecar := newFakeSidecar(t)
 	client, raft := start(t, sidecar, nil)
 	sendUntilTaken(t, client, letter{'m', 3, "first"})
 	large := strings.Repeat("x", 1<<20)
@@ -27,7 +27,7 @@ func TestMessagesKeepTheirOrderInBothDirections(t *testing.T) {
 }
 
 func TestMessagesPassProposalsThatWaitForALeader(t *testing.T) {
-	sidecar := play(t)
+	sidecar := newFakeSidecar(t)
 	_, raft := start(t, sidecar, nil)
 	sidecar.messages <- framed(letter{'p', 1, "proposal"}) + framed(letter{'m', 1, "vote"})
 	raft.expect(t, "vote")
@@ -36,7 +36,7 @@ func TestMessagesPassProposalsThatWaitForALeader(t *testing.T) {
 }
 
 func TestPeersAreUnreachableWhenTheirMessagesWereInABrokenConnection(t *testing.T) {
-	sidecar := play(t)
+	sidecar := newFakeSidecar(t)
 	client, raft := start(t, sidecar, nil)
 	sendUntilTaken(t, client, letter{'m', 3, "taken"})
 	expect(t, sidecar.posted, "3 taken")
@@ -74,36 +74,36 @@ func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 		}
 	}
 	for name, test := range map[string]struct {
-		end      func(*testing.T, *played, *Client[letter])
+		end      func(*testing.T, *fakeSidecar, *Client[letter])
 		received bool
 	}{
-		"as a message, and the peer takes it": {func(t *testing.T, p *played, c *Client[letter]) {
+		"as a message, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			sendUntilTaken(t, c, letter{'s', 3, "snapshot"})
 			expect(t, p.posted, "3 snapshot")
 			p.events <- finish
 		}, true},
-		"as a message, and the connection breaks": {func(t *testing.T, p *played, c *Client[letter]) {
+		"as a message, and the connection breaks": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			sendUntilTaken(t, c, letter{'s', 3, "snapshot"})
 			expect(t, p.posted, "3 snapshot")
 			p.breakPost()
 		}, false},
-		"with data, and the peer takes it": {func(t *testing.T, p *played, c *Client[letter]) {
+		"with data, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			post(t, c, 202)
 			expect(t, p.snapshots, "3 snapshot")
 			expect(t, p.snapshots, "database")
 			p.events <- finish
 		}, true},
-		"with data, and the sidecar has no room": {func(t *testing.T, p *played, c *Client[letter]) {
+		"with data, and the sidecar is busy": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			p.snapshotStatus = 503
 			post(t, c, 503)
 		}, false},
-		"with data, and the sidecar is started again": {func(t *testing.T, p *played, c *Client[letter]) {
+		"with data, and the sidecar is started again": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			post(t, c, 202)
 			p.restart("second")
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sidecar := play(t)
+			sidecar := newFakeSidecar(t)
 			client, raft := start(t, sidecar, nil)
 			sendUntilTaken(t, client, letter{'m', 4, "connected"})
 			expect(t, sidecar.posted, "4 connected")
@@ -120,7 +120,7 @@ func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 }
 
 func TestPeersAreSetAgainWhenTheSidecarWasStartedAgain(t *testing.T) {
-	sidecar := play(t)
+	sidecar := newFakeSidecar(t)
 	client, _ := start(t, sidecar, nil)
 	sendUntilTaken(t, client, letter{'m', 3, "connected"})
 	wanted := `{"peers":{"1f":{"urls":["http://127.0.0.1:1"]}},"removed":["4"]}`
@@ -143,7 +143,7 @@ func TestTheNodeIsToldToStop(t *testing.T) {
 			" is that of member 1 in cluster 2: expected member 5 in cluster 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sidecar := play(t)
+			sidecar := newFakeSidecar(t)
 			stopped := make(chan error, 2)
 			client, _ := start(t, sidecar, func(c *Config) {
 				c.Stop = func(err error) { stopped <- err }
@@ -176,7 +176,7 @@ func TestTheNodeIsToldToStop(t *testing.T) {
 }
 
 func TestAnAddressCanBeAUnixSocketAndNeedAToken(t *testing.T) {
-	sidecar := play(t)
+	sidecar := newFakeSidecar(t)
 	path := filepath.Join(t.TempDir(), "s")
 	listener, err := net.Listen("unix", path)
 	if err != nil {

@@ -6,10 +6,10 @@ import (
 )
 
 // How a snapshot was sent.
-type way int
+type mode int
 
 const (
-	asMessage way = iota
+	asMessage mode = iota
 	withData
 )
 
@@ -20,7 +20,7 @@ type reports struct {
 	lost  map[uint64]struct{}
 	ended []snapshotEnd
 	// Raft sends a peer one snapshot at a time, and no entries until it is told how that has ended.
-	underWay map[uint64]way
+	inFlight map[uint64]mode
 }
 
 type snapshotEnd struct {
@@ -29,7 +29,7 @@ type snapshotEnd struct {
 }
 
 func newReports() *reports {
-	return &reports{wake: make(chan struct{}, 1), lost: map[uint64]struct{}{}, underWay: map[uint64]way{}}
+	return &reports{wake: make(chan struct{}, 1), lost: map[uint64]struct{}{}, inFlight: map[uint64]mode{}}
 }
 
 func (r *reports) change(change func()) {
@@ -46,8 +46,8 @@ func (r *reports) unreachable(peer uint64) {
 	r.change(func() { r.lost[peer] = struct{}{} })
 }
 
-func (r *reports) snapshotBegan(peer uint64, how way) {
-	r.change(func() { r.underWay[peer] = how })
+func (r *reports) snapshotBegan(peer uint64, how mode) {
+	r.change(func() { r.inFlight[peer] = how })
 }
 
 // snapshotEnded does nothing if the end has been reported.
@@ -56,10 +56,10 @@ func (r *reports) snapshotEnded(peer uint64, isReceived bool) {
 }
 
 // snapshotsLost ends all snapshots of which nothing more will be heard.
-func (r *reports) snapshotsLost(ways ...way) {
+func (r *reports) snapshotsLost(modes ...mode) {
 	r.change(func() {
-		for peer, how := range r.underWay {
-			for _, lost := range ways {
+		for peer, how := range r.inFlight {
+			for _, lost := range modes {
 				if how == lost {
 					r.end(peer, false)
 				}
@@ -69,8 +69,8 @@ func (r *reports) snapshotsLost(ways ...way) {
 }
 
 func (r *reports) end(peer uint64, isReceived bool) {
-	if _, isUnderWay := r.underWay[peer]; isUnderWay {
-		delete(r.underWay, peer)
+	if _, isInFlight := r.inFlight[peer]; isInFlight {
+		delete(r.inFlight, peer)
 		r.ended = append(r.ended, snapshotEnd{peer, isReceived})
 	}
 }

@@ -111,7 +111,7 @@ func closedQueue() *queue {
 	return q
 }
 
-// offer adds a frame if there is room. A large one has room if no other waits.
+// offer adds a frame if there is capacity. A large one is accepted if no other waits.
 func (q *queue) offer(frame frame) bool {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()

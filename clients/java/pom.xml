@@ -35,7 +35,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- What a test plays the sidecar with. -->
+      <!-- What a test simulates the sidecar with. -->
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-server</artifactId>
       <scope>test</scope>

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use slog::{error, info};
 use tokio::time::sleep;
 
-use crate::inbox::Way;
+use crate::inbox::SnapshotMode;
 use crate::links::{LONGEST_PAUSE, Link, Links};
 use crate::{Error, Stop};
 
@@ -56,7 +56,7 @@ impl Links {
                 self.inbox.snapshot_ended(id(data, "peer")?, status);
             }
             // The end of a snapshot may be among the events that are no longer kept.
-            "missed" => self.inbox.snapshots_lost(&[Way::AsMessage, Way::WithData]),
+            "missed" => self.inbox.snapshots_lost(&[SnapshotMode::AsMessage, SnapshotMode::WithData]),
             "member-removed" => {
                 return Err(Stop::Removed { told_by: id(data, "toldBy")?, reason: text(data, "reason").into() }.into());
             }
@@ -73,7 +73,7 @@ impl Links {
         }
         if !heard.run.is_empty() {
             info!(self.log, "the sidecar was started again: run {run} follows {}", heard.run);
-            self.inbox.snapshots_lost(&[Way::AsMessage, Way::WithData]);
+            self.inbox.snapshots_lost(&[SnapshotMode::AsMessage, SnapshotMode::WithData]);
         }
         heard.run = run.into();
         self.is_heard.send_replace(true);

@@ -17,7 +17,7 @@ const MAX_PROPOSALS: usize = 1024;
 
 /// How a snapshot was sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum SnapshotMode {
     AsMessage,
     WithData,
 }
@@ -25,7 +25,7 @@ pub(crate) enum Way {
 pub(crate) struct Inbox {
     waiting: Mutex<Waiting>,
     /// Told when messages were taken.
-    room: Notify,
+    space_available: Notify,
     wake: Box<dyn Fn() + Send + Sync>,
     pub dropped: AtomicU64,
 }
@@ -38,7 +38,7 @@ struct Waiting {
     bytes: usize,
     proposals: VecDeque<Message>,
     /// Raft sends a peer one snapshot at a time, and no entries until it is told how that has ended.
-    under_way: BTreeMap<u64, Way>,
+    in_flight: BTreeMap<u64, SnapshotMode>,
     stop: Option<Stop>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) struct Arrived {
 
 impl Inbox {
     pub fn new(wake: Box<dyn Fn() + Send + Sync>) -> Inbox {
-        Inbox { waiting: Mutex::default(), room: Notify::new(), wake, dropped: AtomicU64::new(0) }
+        Inbox { waiting: Mutex::default(), space_available: Notify::new(), wake, dropped: AtomicU64::new(0) }
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut Waiting) -> T) -> T {
@@ -65,7 +65,7 @@ impl Inbox {
         result
     }
 
-    /// Waits for room. A large message has room if no other waits. Proposals do not hold up the others: one too many is dropped.
+    /// Waits for capacity. A large message is accepted if no other waits. Proposals do not hold up the others: one too many is dropped.
     pub async fn arrive(&self, message: Message, bytes: usize) {
         if message.get_msg_type() == MessageType::MsgPropose {
             return self.change(|waiting| {
@@ -74,8 +74,8 @@ impl Inbox {
                 }
             });
         }
-        while !self.has_room(bytes) {
-            self.room.notified().await;
+        while !self.has_capacity(bytes) {
+            self.space_available.notified().await;
         }
         self.change(|waiting| {
             waiting.bytes += bytes;
@@ -83,7 +83,7 @@ impl Inbox {
         });
     }
 
-    fn has_room(&self, bytes: usize) -> bool {
+    fn has_capacity(&self, bytes: usize) -> bool {
         let waiting = self.waiting.lock().unwrap();
         let messages = waiting.arrived.messages.len();
         messages == 0 || messages < MAX_MESSAGES && waiting.bytes + bytes <= MAX_BYTES
@@ -93,25 +93,25 @@ impl Inbox {
         self.change(|waiting| waiting.arrived.unreachable.insert(peer));
     }
 
-    pub fn snapshot_began(&self, peer: u64, way: Way) {
-        self.waiting.lock().unwrap().under_way.insert(peer, way);
+    pub fn snapshot_began(&self, peer: u64, mode: SnapshotMode) {
+        self.waiting.lock().unwrap().in_flight.insert(peer, mode);
     }
 
     /// Does nothing if the end has been reported.
     pub fn snapshot_ended(&self, peer: u64, status: SnapshotStatus) {
         self.change(|waiting| {
-            if waiting.under_way.remove(&peer).is_some() {
+            if waiting.in_flight.remove(&peer).is_some() {
                 waiting.arrived.snapshots.push((peer, status));
             }
         });
     }
 
     /// Ends all snapshots of which nothing more will be heard.
-    pub fn snapshots_lost(&self, ways: &[Way]) {
+    pub fn snapshots_lost(&self, modes: &[SnapshotMode]) {
         self.change(|waiting| {
-            let Waiting { under_way, arrived, .. } = waiting;
-            under_way.retain(|&peer, way| {
-                let is_lost = ways.contains(way);
+            let Waiting { in_flight, arrived, .. } = waiting;
+            in_flight.retain(|&peer, mode| {
+                let is_lost = modes.contains(mode);
                 if is_lost {
                     arrived.snapshots.push((peer, SnapshotStatus::Failure));
                 }
@@ -144,7 +144,7 @@ impl Inbox {
             return Err(reason.clone());
         }
         waiting.bytes = 0;
-        self.room.notify_one();
+        self.space_available.notify_one();
         Ok(mem::take(&mut waiting.arrived))
     }
 

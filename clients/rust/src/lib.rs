@@ -42,7 +42,7 @@ mod inbox;
 mod links;
 mod outbox;
 #[cfg(all(test, unix))]
-mod played;
+mod fake_sidecar;
 mod snapshot;
 #[cfg(all(test, unix))]
 mod tests;

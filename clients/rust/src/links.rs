@@ -17,7 +17,7 @@ use tokio::time::sleep;
 
 use crate::api::Api;
 use crate::events::Heard;
-use crate::inbox::{Inbox, Way};
+use crate::inbox::{Inbox, SnapshotMode};
 use crate::outbox::{Letter, Outgoing, Queue};
 use crate::{Config, Error};
 
@@ -123,7 +123,7 @@ impl Links {
         for message in messages {
             let mut letter = Letter::to(&message);
             if letter.is_snapshot {
-                self.inbox.snapshot_began(letter.to, Way::AsMessage);
+                self.inbox.snapshot_began(letter.to, SnapshotMode::AsMessage);
             }
             match message.write_to_bytes() {
                 Ok(bytes) => letter.message = bytes,

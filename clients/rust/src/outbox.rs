@@ -11,7 +11,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use hyper::body::{Body, Frame};
 use raft::eraftpb::{Message, MessageType};
 
-use crate::inbox::{Inbox, Way};
+use crate::inbox::{Inbox, SnapshotMode};
 
 /// As much as the sidecar itself keeps for a peer, and far more than Raft has under way.
 pub(crate) const MAX_MESSAGES: usize = 4096;
@@ -46,7 +46,7 @@ struct Waiting {
 }
 
 impl Queue {
-    /// Returns the letter if there is no room. A large one has room if no other waits.
+    /// Returns the letter if there is no capacity. A large one is accepted if no other waits.
     pub fn offer(&self, letter: Letter) -> Result<(), Letter> {
         let mut waiting = self.0.lock().unwrap();
         let is_full = waiting.letters.len() >= MAX_MESSAGES || waiting.bytes + letter.message.len() > MAX_BYTES;
@@ -112,6 +112,6 @@ impl Drop for Outgoing {
         for &peer in &self.written {
             self.inbox.unreachable(peer);
         }
-        self.inbox.snapshots_lost(&[Way::AsMessage]);
+        self.inbox.snapshots_lost(&[SnapshotMode::AsMessage]);
     }
 }

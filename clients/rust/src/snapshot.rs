@@ -16,7 +16,7 @@ use raft::SnapshotStatus;
 use raft::eraftpb::Message;
 use tokio::sync::{mpsc, oneshot};
 
-use crate::inbox::Way;
+use crate::inbox::SnapshotMode;
 use crate::links::Links;
 use crate::outbox::{CHUNK_BYTES, Letter};
 use crate::{Client, Error};
@@ -39,7 +39,7 @@ impl Client {
         if !letter.is_snapshot {
             return Err(io::Error::other("the message is no MsgSnapshot").into());
         }
-        self.links.inbox.snapshot_began(letter.to, Way::WithData);
+        self.links.inbox.snapshot_began(letter.to, SnapshotMode::WithData);
         let (chunks, body) = mpsc::channel(CHUNKS);
         let response =
             self.spawn(

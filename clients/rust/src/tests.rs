@@ -9,7 +9,7 @@ use raft::storage::MemStorage;
 use raft::{RawNode, SnapshotStatus};
 use slog::{Drain, Logger, Never, OwnedKVList, Record};
 
-use crate::played::Played;
+use crate::fake_sidecar::FakeSidecar;
 use crate::{Client, Config, Error, Stop};
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -23,8 +23,8 @@ struct Tested {
 }
 
 impl Tested {
-    fn start(played: &Played) -> Tested {
-        Tested::with(Config { url: played.url.clone(), member: 1, cluster: 2, ..Config::default() })
+    fn start(fake: &FakeSidecar) -> Tested {
+        Tested::with(Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() })
     }
 
     fn with(config: Config) -> Tested {
@@ -56,7 +56,7 @@ impl Tested {
     }
 
     /// The client may not be connected yet, and drops messages then.
-    fn send_until_taken<'a>(&self, played: impl Into<Option<&'a Played>>, message: &Message) {
+    fn send_until_taken<'a>(&self, fake: impl Into<Option<&'a FakeSidecar>>, message: &Message) {
         let deadline = Instant::now() + PATIENCE;
         loop {
             let before = self.client.dropped();
@@ -67,8 +67,8 @@ impl Tested {
             assert!(Instant::now() < deadline, "every message is dropped");
             thread::sleep(Duration::from_millis(1));
         }
-        if let Some(played) = played.into() {
-            expect(played, &format!("message {} {}", message.to, String::from_utf8_lossy(&message.context)));
+        if let Some(fake) = fake.into() {
+            expect(fake, &format!("message {} {}", message.to, String::from_utf8_lossy(&message.context)));
         }
     }
 }
@@ -101,30 +101,30 @@ fn frame(message: &Message) -> Vec<u8> {
     [&(bytes.len() as u64).to_be_bytes(), &bytes[..]].concat()
 }
 
-fn expect(played: &Played, wanted: &str) {
-    let told = played.told.recv_timeout(PATIENCE).unwrap_or_else(|_| panic!("no {wanted}"));
+fn expect(fake: &FakeSidecar, wanted: &str) {
+    let told = fake.told.recv_timeout(PATIENCE).unwrap_or_else(|_| panic!("no {wanted}"));
     assert!(told == wanted, "{told}, expected {wanted}");
 }
 
 #[test]
 fn messages_keep_their_order_in_both_directions() {
-    let played = Played::start();
-    let mut tested = Tested::start(&played);
-    tested.send_until_taken(&played, &heartbeat(3, "first"));
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    tested.send_until_taken(&fake, &heartbeat(3, "first"));
     let large = "x".repeat(1 << 20);
     tested.client.send(vec![heartbeat(3, "second"), heartbeat(3, &large), heartbeat(3, "")]);
     for text in ["second", &large, ""] {
-        expect(&played, &format!("message 3 {text}"));
+        expect(&fake, &format!("message 3 {text}"));
     }
-    played.messages.send([frame(&heartbeat(1, "one")), frame(&heartbeat(1, &large))].concat()).unwrap();
+    fake.messages.send([frame(&heartbeat(1, "one")), frame(&heartbeat(1, &large))].concat()).unwrap();
     tested.expect("one");
     tested.expect(&large);
 }
 
 #[test]
 fn messages_pass_proposals_that_wait_for_a_leader() {
-    let played = Played::start();
-    let tested = Tested::start(&played);
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
     let config = raft::Config { id: 1, ..raft::Config::default() };
     let storage = MemStorage::new_with_conf_state((vec![1, 3], vec![]));
     let mut node = RawNode::new(&config, storage, &Logger::root(Printed, slog::o!())).unwrap();
@@ -133,12 +133,12 @@ fn messages_pass_proposals_that_wait_for_a_leader() {
     let mut beat = heartbeat(1, "");
     beat.term = 1;
 
-    played.messages.send(frame(&proposal)).unwrap();
+    fake.messages.send(frame(&proposal)).unwrap();
     tested.woken.recv_timeout(PATIENCE).unwrap();
     tested.client.deliver(&mut node).unwrap();
     assert!(!node.has_ready(), "{:?}", node.ready());
 
-    played.messages.send(frame(&beat)).unwrap();
+    fake.messages.send(frame(&beat)).unwrap();
     tested.woken.recv_timeout(PATIENCE).unwrap();
     tested.client.deliver(&mut node).unwrap();
     let sent: Vec<_> = node.ready().take_persisted_messages().iter().map(Message::get_msg_type).collect();
@@ -147,13 +147,13 @@ fn messages_pass_proposals_that_wait_for_a_leader() {
 
 #[test]
 fn peers_are_unreachable_when_their_messages_were_in_a_broken_connection() {
-    let played = Played::start();
-    let mut tested = Tested::start(&played);
-    tested.send_until_taken(&played, &heartbeat(3, "taken"));
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    tested.send_until_taken(&fake, &heartbeat(3, "taken"));
     tested.client.links.inbox.take().unwrap();
-    played.break_post();
+    fake.break_post();
     tested.expect("unreachable 3");
-    tested.send_until_taken(&played, &heartbeat(3, "again"));
+    tested.send_until_taken(&fake, &heartbeat(3, "again"));
 }
 
 #[test]
@@ -165,18 +165,18 @@ fn what_is_sent_without_a_sidecar_is_reported() {
 }
 
 /// Lets a snapshot to member 3 end, and then expects one report.
-fn end_snapshot(end: impl FnOnce(&Played, &Tested), status: SnapshotStatus) {
-    let played = Played::start();
-    let mut tested = Tested::start(&played);
-    tested.send_until_taken(&played, &heartbeat(2, "connected"));
-    end(&played, &tested);
+fn end_snapshot(end: impl FnOnce(&FakeSidecar, &Tested), status: SnapshotStatus) {
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    tested.send_until_taken(&fake, &heartbeat(2, "connected"));
+    end(&fake, &tested);
     tested.expect(&format!("snapshot 3 {status:?}"));
     // A second report would come before that of the next snapshot.
-    played.events.send(FINISHED.into()).unwrap();
-    while played.told.try_recv().is_ok() {}
-    tested.send_until_taken(&played, &heartbeat(2, "connected again"));
+    fake.events.send(FINISHED.into()).unwrap();
+    while fake.told.try_recv().is_ok() {}
+    tested.send_until_taken(&fake, &heartbeat(2, "connected again"));
     tested.client.send(vec![message(MessageType::MsgSnapshot, 5, "next")]);
-    played.events.send(FINISHED.replace('3', "5").into()).unwrap();
+    fake.events.send(FINISHED.replace('3', "5").into()).unwrap();
     tested.expect("snapshot 5 Finish");
 }
 
@@ -184,16 +184,16 @@ fn end_snapshot(end: impl FnOnce(&Played, &Tested), status: SnapshotStatus) {
 fn a_snapshot_as_a_message_ends_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
     end_snapshot(
-        |played, tested| {
-            tested.send_until_taken(played, &snapshot);
-            played.events.send(FINISHED.into()).unwrap();
+        |fake, tested| {
+            tested.send_until_taken(fake, &snapshot);
+            fake.events.send(FINISHED.into()).unwrap();
         },
         SnapshotStatus::Finish,
     );
     end_snapshot(
-        |played, tested| {
-            tested.send_until_taken(played, &snapshot);
-            played.break_post();
+        |fake, tested| {
+            tested.send_until_taken(fake, &snapshot);
+            fake.break_post();
         },
         SnapshotStatus::Failure,
     );
@@ -203,25 +203,25 @@ fn a_snapshot_as_a_message_ends_once() {
 fn a_snapshot_with_data_ends_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
     end_snapshot(
-        |played, tested| {
+        |fake, tested| {
             tested.client.send_snapshot(&snapshot, "database".as_bytes()).unwrap();
-            expect(played, "snapshot 3 snapshot database");
-            played.events.send(FINISHED.into()).unwrap();
+            expect(fake, "snapshot 3 snapshot database");
+            fake.events.send(FINISHED.into()).unwrap();
         },
         SnapshotStatus::Finish,
     );
     end_snapshot(
-        |played, tested| {
-            *played.script.snapshot.lock().unwrap() = "503 Service Unavailable";
+        |fake, tested| {
+            *fake.script.snapshot.lock().unwrap() = "503 Service Unavailable";
             let refused = tested.client.send_snapshot(&snapshot, "database".as_bytes());
             assert!(matches!(refused, Err(Error::Refused { status: 503, .. })), "{refused:?}");
         },
         SnapshotStatus::Failure,
     );
     end_snapshot(
-        |played, tested| {
+        |fake, tested| {
             tested.client.send_snapshot(&snapshot, "database".as_bytes()).unwrap();
-            played.restart();
+            fake.restart();
         },
         SnapshotStatus::Failure,
     );
@@ -244,28 +244,28 @@ impl Read for Unreadable {
 
 #[test]
 fn received_data_is_deleted_when_all_of_it_was_taken() {
-    let played = Played::start();
-    let tested = Tested::start(&played);
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
     let receive = || tested.client.receive_snapshot(7, 1200, |data| io::read_to_string(data));
-    *played.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 9";
+    *fake.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 9";
     assert!(matches!(receive(), Err(Error::Io(_))));
-    *played.script.snapshot.lock().unwrap() = "404 Not Found";
+    *fake.script.snapshot.lock().unwrap() = "404 Not Found";
     assert!(matches!(receive(), Err(Error::Refused { status: 404, .. })));
-    *played.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 8";
+    *fake.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 8";
     assert_eq!(receive().unwrap(), "database");
-    expect(&played, "DELETE /v1/snapshots/7-1200");
+    expect(&fake, "DELETE /v1/snapshots/7-1200");
 }
 
 #[test]
 fn peers_are_set_again_when_the_sidecar_was_started_again() {
-    let played = Played::start();
-    let tested = Tested::start(&played);
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
     let urls = |url: &str| vec![url.to_string()];
     tested.client.set_peers([(1, urls("http://127.0.0.1:2")), (31, urls("http://127.0.0.1:1"))], [4]);
     let wanted = r#"peers {"peers":{"1f":{"urls":["http://127.0.0.1:1"]}},"removed":["4"]}"#;
-    expect(&played, wanted);
-    played.restart();
-    expect(&played, wanted);
+    expect(&fake, wanted);
+    fake.restart();
+    expect(&fake, wanted);
 }
 
 /// Waits until the node is told to stop.
@@ -280,35 +280,35 @@ fn stopped(tested: &Tested) -> Stop {
 
 #[test]
 fn a_removed_member_stops() {
-    let played = Played::start();
-    let tested = Tested::start(&played);
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
     let event = "id: 1\nevent: member-removed\ndata: {\"toldBy\": \"3\", \"reason\": \"gone\"}\n\n";
-    played.events.send(event.into()).unwrap();
+    fake.events.send(event.into()).unwrap();
     let wanted = "this member has been removed from the cluster, as member 3 says: gone";
     assert_eq!(stopped(&tested).to_string(), wanted);
 }
 
 #[test]
 fn a_node_says_nothing_to_the_sidecar_of_another_member() {
-    let played = Played::start();
-    let tested = Tested::with(Config { url: played.url.clone(), member: 5, cluster: 2, ..Config::default() });
+    let fake = FakeSidecar::start();
+    let tested = Tested::with(Config { url: fake.url.clone(), member: 5, cluster: 2, ..Config::default() });
     tested.client.set_peers([(3, Vec::new())], []);
     let wanted = " is that of member 1 in cluster 2: expected member 5 in cluster 2";
     let stop = stopped(&tested).to_string();
     assert!(stop.ends_with(wanted), "{stop}");
-    assert!(played.told.try_recv().is_err());
+    assert!(fake.told.try_recv().is_err());
 }
 
 #[test]
 fn an_address_can_be_a_unix_socket_and_need_a_token() {
     let folder = env::temp_dir().join(format!("rafthttp-{}", process::id()));
     fs::create_dir(&folder).unwrap();
-    let played = Played::start_at_socket(&folder.join("socket"), "secret");
+    let fake = FakeSidecar::start_at_socket(&folder.join("socket"), "secret");
     let token_file = folder.join("token");
     fs::write(&token_file, "secret\n").unwrap();
     let config =
-        Config { url: played.url.clone(), member: 1, cluster: 2, token_file: Some(token_file), ..Config::default() };
-    Tested::with(config).send_until_taken(&played, &heartbeat(3, "hello"));
+        Config { url: fake.url.clone(), member: 1, cluster: 2, token_file: Some(token_file), ..Config::default() };
+    Tested::with(config).send_until_taken(&fake, &heartbeat(3, "hello"));
     fs::remove_dir_all(folder).unwrap();
 }
 

@@ -141,7 +141,7 @@ class GoldenRelayTest {
         passes("/raft/snapshot", GoldenStream.read(folder + "/raft-snapshot.bin"));
     }
 
-    /** The writer posts to the reader, whom the scripted member plays here. */
+    /** The writer posts to the reader, whom the scripted member simulates here. */
     private void passes(String path, byte[] body) {
         try (ScriptedOrigin target = new ScriptedOrigin();
                 RawConnection client = RawConnection.to(frontendOfReader)) {

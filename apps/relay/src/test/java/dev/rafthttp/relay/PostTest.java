@@ -365,15 +365,15 @@ class PostTest extends RelayFixture {
 
     @Test
     void shouldRefuseAndCountTogetherWhenTheSenderIsNoMember() {
-        byte[] stranger = Message.newBuilder()
+        byte[] untrusted = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(0x99)
                 .setTo(Relays.A.value())
                 .build()
                 .toByteArray();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: " + stranger.length).replace("X-Server-From: b", "X-Server-From: 99"))
-                    .send(stranger);
+            client.send(head("Content-Length: " + untrusted.length).replace("X-Server-From: b", "X-Server-From: 99"))
+                    .send(untrusted);
             assertThat(client.head()).startsWith("HTTP/1.1 404 ");
         }
         assertThat(relay.traffic().directions()).isEmpty();

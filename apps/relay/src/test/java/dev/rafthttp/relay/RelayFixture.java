@@ -8,7 +8,7 @@ import java.net.URI;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A running relay in front of member a, which a test plays. Member b is known, and is played by the test too. */
+/** A running relay in front of member a, which a test simulates. Member b is known, and is simulated by the test too. */
 class RelayFixture {
     final ScriptedOrigin origin = new ScriptedOrigin();
     final URI frontend = Relays.freeUrl();

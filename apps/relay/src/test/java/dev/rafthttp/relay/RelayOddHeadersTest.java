@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is an error of the client, in the relay's API and at its frontends. */
+/** A header that cannot be read is a client error, in the relay's API and at its frontends. */
 class RelayOddHeadersTest {
     private final URI frontend = Relays.freeUrl();
     private HttpServer member;

@@ -152,8 +152,8 @@ class RelayTlsTest {
 
     @Test
     void shouldRefuseAClientWhenItShowsNoCertificateOfTheCa() {
-        PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
-        PeerTls trusting = PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("relay-ca.pem"));
+        PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
+        PeerTls trusting = PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("relay-ca.pem"));
 
         assertThatThrownBy(() -> ask(frontendOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
 

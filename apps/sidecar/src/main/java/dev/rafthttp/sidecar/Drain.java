@@ -42,7 +42,7 @@ final class Drain {
                     LOG.warn(
                             "{} messages and {} snapshots to peers and {} messages to the node are given up",
                             toPeers(),
-                            snapshots.underWay(),
+                            snapshots.inFlight(),
                             inbox.size());
                     snapshots.giveUp();
                     return;
@@ -57,13 +57,13 @@ final class Drain {
     private boolean isDone() {
         // Without an attached node, nobody would take the messages in the inbox, and waiting for them has no use.
         boolean toNode = !link.isAttached() || (inbox.size() == 0 && link.isIdle());
-        return toNode && toPeers() == 0 && snapshots.underWay() == 0;
+        return toNode && toPeers() == 0 && snapshots.inFlight() == 0;
     }
 
     private long toPeers() {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().values().stream())
-                .mapToLong(lane -> lane.queuedMessages() + lane.underWay())
+                .mapToLong(lane -> lane.queuedMessages() + lane.inFlight())
                 .sum();
     }
 }

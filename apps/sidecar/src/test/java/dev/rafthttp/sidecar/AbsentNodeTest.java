@@ -39,7 +39,7 @@ class AbsentNodeTest extends SidecarFixture {
     private static final int POSTS = 300;
 
     /** What the inbox holds. */
-    private static final int ROOM = 4096;
+    private static final int CAPACITY = 4096;
 
     private static MemberId peer(int number) {
         return new MemberId(0x100 + number);
@@ -128,15 +128,15 @@ class AbsentNodeTest extends SidecarFixture {
                 .count();
     }
 
-    /** Fills the inbox from a stream of peer 0, which is then held back. */
+    /** Fills the inbox from a stream of peer 0, which is then backpressured. */
     private Socket fillWith(Message message) throws IOException {
         ByteArrayOutputStream filling = new ByteArrayOutputStream();
-        // One more than there is room for, all at once: a sender that is silent meanwhile may be taken for dead.
-        for (int i = 0; i <= ROOM; i++) {
+        // One more than there is capacity for, all at once: a sender that is silent meanwhile may be taken for dead.
+        for (int i = 0; i <= CAPACITY; i++) {
             filling.writeBytes(Sidecars.frame(message));
         }
         Socket filler = stream(0, Lane.MESSAGE, filling.toByteArray());
-        await().atMost(PATIENCE).until(() -> node().get("waitingMessages").getAsInt() == ROOM);
+        await().atMost(PATIENCE).until(() -> node().get("waitingMessages").getAsInt() == CAPACITY);
         return filler;
     }
 
@@ -198,7 +198,7 @@ class AbsentNodeTest extends SidecarFixture {
                 .isEqualTo(1);
 
         DataInputStream reader = read();
-        for (int i = 0; i < ROOM + held; i++) {
+        for (int i = 0; i < CAPACITY + held; i++) {
             next(reader);
         }
         for (Socket each : posts) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is an error of the client, at both sides of a sidecar. */
+/** A header that cannot be read is a client error, at both sides of a sidecar. */
 class OddHeadersTest extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {

@@ -298,7 +298,7 @@ class SidecarTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAskForTheTokenButNotWhenAskedWhetherItIsWell() throws Exception {
+    void shouldAskForTheTokenButNotWhenAskedWhetherItIsHealthy() throws Exception {
         startWithToken("secret");
 
         assertThat(get(nodeA.resolve("/v1/status")).statusCode()).isEqualTo(401);

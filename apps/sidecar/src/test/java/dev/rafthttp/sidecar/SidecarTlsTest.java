@@ -113,10 +113,10 @@ class SidecarTlsTest extends SidecarFixture {
     void shouldRefuseARequestWhenItsSenderShowsNoCertificate() throws Exception {
         startA();
         // Trusts the CA, so that it is the sidecar that refuses.
-        PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
+        PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
         SSLContext context = TlsMaterial.load(PeerTls.mutual(
-                        stranger.certFile(),
-                        stranger.keyFile(),
+                        untrusted.certFile(),
+                        untrusted.keyFile(),
                         filesA.trustedCaFile().orElseThrow()))
                 .newContext();
         HttpRequest request =

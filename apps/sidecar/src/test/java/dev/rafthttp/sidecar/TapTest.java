@@ -89,7 +89,7 @@ class TapTest extends SidecarFixture {
         assertThat(get(tap("?type=MsgNone")).statusCode()).isEqualTo(400);
     }
 
-    /** Reads, so that the peer is not held back, until the end. */
+    /** Reads, so that the peer is not backpressured, until the end. */
     private static void drain(DataInputStream in) {
         Thread reader = new Thread(
                 () -> {

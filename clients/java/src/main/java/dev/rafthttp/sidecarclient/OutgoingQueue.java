@@ -26,7 +26,7 @@ final class OutgoingQueue {
         CLOSED
     }
 
-    /** Adds a message, if there is room. A message above the bound in bytes has room if no other message waits. */
+    /** Adds a message, if there is capacity. A message above the bound in bytes is accepted if no other message waits. */
     synchronized Fate offer(Message message) {
         if (closed) {
             return Fate.CLOSED;
@@ -42,12 +42,12 @@ final class OutgoingQueue {
     }
 
     /** Waits for messages, and takes up to some bytes of them, oldest first; empty once the queue is closed. */
-    synchronized List<Message> take(int room) throws InterruptedException {
+    synchronized List<Message> take(int budget) throws InterruptedException {
         while (!closed && waiting.isEmpty()) {
             wait();
         }
         List<Message> some = new ArrayList<>();
-        for (int left = room; left > 0 && !waiting.isEmpty(); ) {
+        for (int left = budget; left > 0 && !waiting.isEmpty(); ) {
             Message message = waiting.remove();
             int size = message.getSerializedSize();
             bytes -= size;

@@ -29,7 +29,7 @@ final class SidecarSnapshots {
     private final SidecarHttp http;
 
     /** Snapshots that were posted and have not ended. */
-    private final Collection<Posted> underWay = new ConcurrentLinkedQueue<>();
+    private final Collection<Posted> inFlight = new ConcurrentLinkedQueue<>();
 
     /**
      * A snapshot that was posted.
@@ -54,7 +54,7 @@ final class SidecarSnapshots {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
         Posted posted = Posted.of(message);
-        underWay.add(posted);
+        inFlight.add(posted);
         boolean isToBeTold = false;
         try (snapshotData;
                 SidecarPost post = new SidecarPost(http, PATH, () -> {})) {
@@ -73,7 +73,7 @@ final class SidecarSnapshots {
             }
         } finally {
             if (!isToBeTold) {
-                underWay.remove(posted);
+                inFlight.remove(posted);
             }
         }
     }
@@ -136,12 +136,12 @@ final class SidecarSnapshots {
 
     /** To be called when the sidecar has reported the end of a snapshot. */
     void ended(String id) {
-        underWay.stream().filter(each -> each.id().equals(id)).findFirst().ifPresent(underWay::remove);
+        inFlight.stream().filter(each -> each.id().equals(id)).findFirst().ifPresent(inFlight::remove);
     }
 
     /** Takes the snapshots whose end the sidecar will not report, because it was restarted. Returns their peers. */
     List<MemberId> takeLost() {
-        List<Posted> lost = List.copyOf(underWay);
-        return lost.stream().filter(underWay::remove).map(Posted::peer).toList();
+        List<Posted> lost = List.copyOf(inFlight);
+        return lost.stream().filter(inFlight::remove).map(Posted::peer).toList();
     }
 }

@@ -42,7 +42,7 @@ class OutgoingQueueTest {
     }
 
     @Test
-    void shouldGiveMessagesInOrderAndNoMoreThanThereIsRoomForWhenTheyAreTaken() throws InterruptedException {
+    void shouldGiveMessagesInOrderAndNoMoreThanThereIsCapacityForWhenTheyAreTaken() throws InterruptedException {
         for (int i = 0; i < 10; i++) {
             queue.offer(message(i, 1000));
         }

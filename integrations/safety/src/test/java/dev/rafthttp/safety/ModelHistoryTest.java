@@ -15,13 +15,13 @@ class ModelHistoryTest {
     private static final int HISTORIES = 10;
     private static final long MESSAGES = 100_000;
 
-    private static List<SafetyViolation> judge(long seed, Mutation mutation, long messages) {
+    private static List<SafetyViolation> check(long seed, Mutation mutation, long messages) {
         List<SafetyViolation> violations = new ArrayList<>();
-        SafetyChecker judge = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, true, violations::add);
-        new RaftModel(seed, mutation, judge::saw).run(messages);
-        assertThat(judge.report().messages()).isPositive();
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, true, violations::add);
+        new RaftModel(seed, mutation, checker::saw).run(messages);
+        assertThat(checker.report().messages()).isPositive();
         if (mutation == Mutation.NONE) {
-            assertThat(judge.report().messages()).isEqualTo(messages);
+            assertThat(checker.report().messages()).isEqualTo(messages);
         }
         return violations;
     }
@@ -29,7 +29,7 @@ class ModelHistoryTest {
     @Test
     void shouldFindNothingWhenMembersFollowRaft() {
         for (long seed = SEED; seed < SEED + HISTORIES; seed++) {
-            assertThat(judge(seed, Mutation.NONE, MESSAGES))
+            assertThat(check(seed, Mutation.NONE, MESSAGES))
                     .as(Seed.howToRepeat(seed))
                     .isEmpty();
         }
@@ -38,7 +38,7 @@ class ModelHistoryTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void shouldFindTheViolationWhenMembersMakeAnError(Mutation mutation) {
-        assertThat(judge(SEED, mutation, MESSAGES))
+        assertThat(check(SEED, mutation, MESSAGES))
                 .as(Seed.howToRepeat(SEED))
                 .extracting(SafetyViolation::property)
                 .contains(mutation.violated());

@@ -24,11 +24,11 @@ class SafetyCheckerTest {
     private static final long LONG_AFTER = 3 * SafetyChecker.LATENESS_MILLIS;
 
     private final List<SafetyViolation> violations = new ArrayList<>();
-    private final SafetyChecker judge = new SafetyChecker(10_000, true, violations::add);
+    private final SafetyChecker checker = new SafetyChecker(10_000, true, violations::add);
     private long nowMillis = 1_000_000;
 
     private void saw(Message.Builder message) {
-        judge.saw(message.build(), nowMillis++);
+        checker.saw(message.build(), nowMillis++);
     }
 
     private static Message.Builder message(MessageType type, long from, long to, long term) {
@@ -395,9 +395,9 @@ class SafetyCheckerTest {
             saw(heartbeat(B, C, 2, 0));
         }
 
-        assertThat(judge.report().messages()).isEqualTo(1_001);
-        assertThat(judge.report().count()).isEqualTo(1);
-        assertThat(judge.report().violations()).isEqualTo(violations).hasSize(1);
+        assertThat(checker.report().messages()).isEqualTo(1_001);
+        assertThat(checker.report().count()).isEqualTo(1);
+        assertThat(checker.report().violations()).isEqualTo(violations).hasSize(1);
     }
 
     @Test
@@ -408,18 +408,18 @@ class SafetyCheckerTest {
         }
 
         assertThat(violations).hasSize(500);
-        assertThat(judge.report().count()).isEqualTo(500);
-        assertThat(judge.report().violations()).isEqualTo(violations.subList(0, Violations.MAX_KEPT));
+        assertThat(checker.report().count()).isEqualTo(500);
+        assertThat(checker.report().violations()).isEqualTo(violations.subList(0, Violations.MAX_KEPT));
     }
 
     @Test
     void shouldStartAnewWhenItForgets() {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 2, 0));
-        judge.forget();
+        checker.forget();
         saw(heartbeat(B, C, 2, 0));
 
-        assertThat(judge.report()).isEqualTo(new SafetyReport(1, 0, List.of()));
+        assertThat(checker.report()).isEqualTo(new SafetyReport(1, 0, List.of()));
         assertThat(violations).hasSize(1);
     }
 
@@ -443,7 +443,7 @@ class SafetyCheckerTest {
         saw(snapshot(A, B, -1, -1, -1));
         saw(Message.newBuilder());
 
-        assertThat(judge.report().messages()).isEqualTo(6);
+        assertThat(checker.report().messages()).isEqualTo(6);
     }
 
     @Test

@@ -39,7 +39,7 @@ public final class ClusterDashboard implements AutoCloseable {
     private final URI url;
     private final ClusterId cluster;
     private final EventLog log = new EventLog();
-    private final EventLog.Room lanes = log.keepingAll();
+    private final EventLog.Buffer lanes = log.keepingAll();
     private final EventsApi events = new EventsApi(log);
     private final PrometheusMetrics counts = new PrometheusMetrics();
     private final MetricsApi metrics = new MetricsApi(counts, List.of());

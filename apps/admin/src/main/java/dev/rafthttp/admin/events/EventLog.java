@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The events of this run of a command, for the readers of {@code GET /v1/events}. The newest events are kept. A reader
  * that was away for a short time therefore misses none, and a reader that was away for longer is told how many it
- * missed. Events are kept in {@link Room}s, so that frequent events do not push out rare ones.
+ * missed. Events are kept in {@link Buffer}s, so that frequent events do not push out rare ones.
  *
  * <p>Any thread. Guarded by its own lock, which is not held while the listener is told.
  */
 public final class EventLog {
-    /** Events per room. This is enough for days of snapshots, or for hours in which peers come and go. */
+    /** Events per buffer. This is enough for days of snapshots, or for hours in which peers come and go. */
     public static final int CAPACITY = 1024;
 
     /** An ID as {@link #id} makes it: a run, and a position in it. */
@@ -34,7 +34,7 @@ public final class EventLog {
     private final Instant started = Instant.now();
 
     // The next three are guarded by this.
-    private final List<Room> rooms = new ArrayList<>();
+    private final List<Buffer> buffers = new ArrayList<>();
     private Position end = Position.START;
     private @Nullable Event announced;
 
@@ -82,15 +82,15 @@ public final class EventLog {
     private record Run(String run, Instant started, Optional<String> previousRun) {}
 
     /**
-     * Keeps the events of some kinds. Events of other rooms cannot push them out. There are two kinds of rooms. One
+     * Keeps the events of some kinds. Events of other buffers cannot push them out. There are two kinds of buffers. One
      * keeps its newest events, and a reader learns how many it missed. The other is for events that tell the state of a
      * subject: it keeps only the newest event per subject, and the older ones do not count as missed.
      */
-    public final class Room {
+    public final class Buffer {
         private final boolean newestOnly;
         private final LinkedHashMap<Object, Event> kept = new LinkedHashMap<>();
 
-        private Room(boolean newestOnly) {
+        private Buffer(boolean newestOnly) {
             this.newestOnly = newestOnly;
         }
 
@@ -104,7 +104,7 @@ public final class EventLog {
             EventLog.this.add(this, kind, subject, data, false);
         }
 
-        /** Adds an event to a room that does not distinguish subjects. */
+        /** Adds an event to a buffer that does not distinguish subjects. */
         public void add(String kind, Object data) {
             add(kind, kind, data);
         }
@@ -132,31 +132,31 @@ public final class EventLog {
         }
     }
 
-    /** Makes a room that keeps the newest {@value #CAPACITY} events. */
-    public Room keepingAll() {
-        return room(false);
+    /** Makes a buffer that keeps the newest {@value #CAPACITY} events. */
+    public Buffer keepingAll() {
+        return buffer(false);
     }
 
-    /** Makes a room that keeps the newest event per subject, for up to {@value #CAPACITY} subjects. */
-    public Room keepingNewest() {
-        return room(true);
+    /** Makes a buffer that keeps the newest event per subject, for up to {@value #CAPACITY} subjects. */
+    public Buffer keepingNewest() {
+        return buffer(true);
     }
 
-    private synchronized Room room(boolean newestOnly) {
-        Room room = new Room(newestOnly);
-        rooms.add(room);
-        return room;
+    private synchronized Buffer buffer(boolean newestOnly) {
+        Buffer buffer = new Buffer(newestOnly);
+        buffers.add(buffer);
+        return buffer;
     }
 
-    private void add(Room room, String kind, String subject, Object data, boolean isAnnounced) {
+    private void add(Buffer buffer, String kind, String subject, Object data, boolean isAnnounced) {
         JsonObject json = Documents.object(data);
         json.addProperty("time", Instant.now().toString());
         String line = Documents.line(json);
         synchronized (this) {
-            boolean isCounted = !room.newestOnly;
+            boolean isCounted = !buffer.newestOnly;
             end = end.next(isCounted);
             Event event = new Event(end, isCounted, kind, line);
-            room.keep(subject, event);
+            buffer.keep(subject, event);
             if (isAnnounced) {
                 announced = event;
             }
@@ -178,8 +178,8 @@ public final class EventLog {
     public synchronized Page after(Position seen) {
         List<Event> some = new ArrayList<>();
         if (end.isBehind(seen)) {
-            for (Room room : rooms) {
-                room.kept.values().stream()
+            for (Buffer buffer : buffers) {
+                buffer.kept.values().stream()
                         .filter(event -> event.at().isBehind(seen))
                         .forEach(some::add);
             }

@@ -53,7 +53,7 @@ final class ActiveRule {
 
     private OneDirection of(Message message) {
         return directions.computeIfAbsent(
-                Direction.of(message), way -> new OneDirection(Chance.state(seed, number, way.from(), way.to())));
+                Direction.of(message), key -> new OneDirection(SeededRandom.state(seed, number, key.from(), key.to())));
     }
 
     /**
@@ -68,7 +68,7 @@ final class ActiveRule {
         matched.increment();
         OneDirection direction = of(message);
         long n = direction.messages.getAndIncrement();
-        if (Chance.number(direction.state, n, HITS) >= rule.probability()
+        if (SeededRandom.number(direction.state, n, HITS) >= rule.probability()
                 || applied.getAndUpdate(done -> Math.min(done + 1, rule.limit())) >= rule.limit()) {
             return OptionalLong.empty();
         }
@@ -77,7 +77,7 @@ final class ActiveRule {
 
     /** How long to delay the n-th message of its direction. */
     long delayNanos(Message message, long n) {
-        return rule.delay().toNanos() + (long) (rule.jitter().toNanos() * Chance.number(of(message).state, n, JITTER));
+        return rule.delay().toNanos() + (long) (rule.jitter().toNanos() * SeededRandom.number(of(message).state, n, JITTER));
     }
 
     /** How long a message has to wait so that its direction has no more bytes per second than allowed. */

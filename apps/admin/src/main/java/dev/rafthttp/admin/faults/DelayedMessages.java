@@ -31,8 +31,8 @@ final class DelayedMessages implements AutoCloseable {
     /**
      * Keeps a message.
      *
-     * @param later sends it. The message takes room until the stage is completed
-     * @return false if there is no room
+     * @param later sends it. The message takes capacity until the stage is completed
+     * @return false if there is no capacity
      */
     boolean keep(Message message, long nanos, Supplier<CompletionStage<Void>> later) {
         int size = message.getSerializedSize();

@@ -14,7 +14,7 @@ enum FaultAction {
     REORDER,
     /** The message is lost, and the stream that would carry it is closed. */
     CUT,
-    /** The message waits until the messages before it have had their time. The stream that brings them is held back. */
+    /** The message waits until the messages before it have had their time. The stream that brings them is backpressured. */
     THROTTLE;
 
     /** The name in JSON. */

@@ -24,7 +24,7 @@ public final class FaultInjector implements AutoCloseable {
     /** The reason under which a message counts as dropped that is lost on purpose. */
     static final String LOST = "fault";
 
-    /** The reason of messages for which there is no room while they are delayed. */
+    /** The reason of messages for which there is no capacity while they are delayed. */
     static final String FULL = "fault_delay_full";
 
     private final DelayedMessages delayed = new DelayedMessages();
@@ -48,11 +48,11 @@ public final class FaultInjector implements AutoCloseable {
 
     private static final class Waiting {
         private final Message message;
-        private final Way way;
+        private final MessagePath path;
 
-        Waiting(Message message, Way way) {
+        Waiting(Message message, MessagePath path) {
             this.message = message;
-            this.way = way;
+            this.path = path;
         }
     }
 
@@ -91,8 +91,8 @@ public final class FaultInjector implements AutoCloseable {
      *
      * @return is completed when the next message of the same stream may come
      */
-    public CompletionStage<Void> pass(Message message, Way way) {
-        return fault(message, Lane.of(message.getType()), way).orElseGet(() -> send(message, way));
+    public CompletionStage<Void> pass(Message message, MessagePath path) {
+        return fault(message, Lane.of(message.getType()), path).orElseGet(() -> send(message, path));
     }
 
     /**
@@ -101,7 +101,7 @@ public final class FaultInjector implements AutoCloseable {
      * @param lane the lane on which the message came
      * @return empty if no rule hits it. The caller then sends it on
      */
-    public Optional<CompletionStage<Void>> fault(Message message, Lane lane, Way way) {
+    public Optional<CompletionStage<Void>> fault(Message message, Lane lane, MessagePath path) {
         List<ActiveRule> rules = active.rules();
         if (rules.isEmpty()) {
             return Optional.empty();
@@ -110,7 +110,7 @@ public final class FaultInjector implements AutoCloseable {
         for (ActiveRule rule : rules) {
             OptionalLong hit = rule.hit(message, type, lane);
             if (hit.isPresent()) {
-                return Optional.of(apply(rule, hit.getAsLong(), message, way));
+                return Optional.of(apply(rule, hit.getAsLong(), message, path));
             }
         }
         return Optional.empty();
@@ -119,85 +119,85 @@ public final class FaultInjector implements AutoCloseable {
     /**
      * Whether a snapshot with its data is lost. Other faults are not made in snapshot data.
      *
-     * @param way is told that it is dropped
+     * @param path is told that it is dropped
      */
-    public boolean loses(Message snapshot, Way way) {
+    public boolean loses(Message snapshot, MessagePath path) {
         String type = MessageText.type(snapshot);
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)
                     && rule.hit(snapshot, type, Lane.PIPELINE).isPresent()) {
-                way.dropped(snapshot, LOST);
+                path.dropped(snapshot, LOST);
                 return true;
             }
         }
         return false;
     }
 
-    private CompletionStage<Void> apply(ActiveRule rule, long n, Message message, Way way) {
+    private CompletionStage<Void> apply(ActiveRule rule, long n, Message message, MessagePath path) {
         switch (rule.rule().action()) {
-            case DROP -> way.dropped(message, LOST);
+            case DROP -> path.dropped(message, LOST);
             case CUT -> {
-                way.dropped(message, LOST);
-                way.cut(message);
+                path.dropped(message, LOST);
+                path.cut(message);
             }
             case DUPLICATE -> {
-                var ignored = send(message, way);
-                return send(message, way);
+                var ignored = send(message, path);
+                return send(message, path);
             }
             case DELAY -> {
-                if (!delayed.keep(message, rule.delayNanos(message, n), () -> send(message, way))) {
-                    overflow(rule, message, way);
+                if (!delayed.keep(message, rule.delayNanos(message, n), () -> send(message, path))) {
+                    overflow(rule, message, path);
                 }
             }
             case REORDER -> {
-                return reorder(rule, n, message, way);
+                return reorder(rule, n, message, path);
             }
             case THROTTLE -> {
-                return throttle(rule, message, way);
+                return throttle(rule, message, path);
             }
         }
         return RaftCallback.TAKEN;
     }
 
-    private void overflow(ActiveRule rule, Message message, Way way) {
+    private void overflow(ActiveRule rule, Message message, MessagePath path) {
         rule.overflowed();
-        way.dropped(message, FULL);
+        path.dropped(message, FULL);
     }
 
-    private CompletionStage<Void> reorder(ActiveRule rule, long n, Message message, Way way) {
+    private CompletionStage<Void> reorder(ActiveRule rule, long n, Message message, MessagePath path) {
         Direction direction = Direction.of(message);
-        Waiting one = new Waiting(message, way);
+        Waiting one = new Waiting(message, path);
         if (waiting.putIfAbsent(direction, one) != null) {
             // It is the next one, for which the other waits.
-            return send(message, way);
+            return send(message, path);
         }
         boolean isKept = delayed.keep(
                 message,
                 rule.delayNanos(message, n),
-                () -> waiting.remove(direction, one) ? way.send(message) : RaftCallback.TAKEN);
+                () -> waiting.remove(direction, one) ? path.send(message) : RaftCallback.TAKEN);
         if (!isKept && waiting.remove(direction, one)) {
-            overflow(rule, message, way);
+            overflow(rule, message, path);
         }
         return RaftCallback.TAKEN;
     }
 
-    private CompletionStage<Void> throttle(ActiveRule rule, Message message, Way way) {
+    private CompletionStage<Void> throttle(ActiveRule rule, Message message, MessagePath path) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         boolean isKept = delayed.keep(message, rule.throttleNanos(message), () -> {
-            // Also after a failure, or the stream would be held back for ever.
+            // Also after a failure, or the stream would be backpressured for ever.
             var ignored = sent.complete(null);
-            return send(message, way);
+            return send(message, path);
         });
         if (!isKept) {
-            overflow(rule, message, way);
+            overflow(rule, message, path);
             return RaftCallback.TAKEN;
         }
         return sent;
     }
 
-    private CompletionStage<Void> send(Message message, Way way) {
-        CompletionStage<Void> sent = way.send(message);
+    private CompletionStage<Void> send(Message message, MessagePath path) {
+        CompletionStage<Void> sent = path.send(message);
         passed(message);
         return sent;
     }
@@ -206,7 +206,7 @@ public final class FaultInjector implements AutoCloseable {
     public void passed(Message message) {
         Waiting overtaken = waiting.remove(Direction.of(message));
         if (overtaken != null) {
-            var ignored = overtaken.way.send(overtaken.message);
+            var ignored = overtaken.path.send(overtaken.message);
         }
     }
 

@@ -21,7 +21,7 @@ public final class ScriptRun implements AutoCloseable {
 
     private final FaultScript script;
     private final FaultInjector faults;
-    private final EventLog.Room events;
+    private final EventLog.Buffer events;
     private final Runnable end;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "faults-script");

@@ -37,9 +37,9 @@ public final class SafetyWatch {
     private static final Logger LOG = LoggerFactory.getLogger(SafetyWatch.class);
 
     /** Empty if nothing is checked. */
-    private final Optional<SafetyChecker> judge;
+    private final Optional<SafetyChecker> checker;
 
-    private final EventLog.Room events;
+    private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
 
     /** The checker needs a clock that does not jump. */
@@ -57,18 +57,18 @@ public final class SafetyWatch {
         for (SafetyProperty property : SafetyProperty.values()) {
             counts.put(property, new LongAdder());
         }
-        judge = experiment.checksSafety()
+        checker = experiment.checksSafety()
                 ? Optional.of(new SafetyChecker(SafetyChecker.USUAL_ENTRIES, seesAll, this::violated))
                 : Optional.empty();
-        if (judge.isPresent()) {
+        if (checker.isPresent()) {
             LOG.info("Raft's safety is checked in the messages that pass");
         }
     }
 
     /** Checks a message that passes. Does not block. */
     public void saw(Message message) {
-        if (judge.isPresent()) {
-            judge.get().saw(message, startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+        if (checker.isPresent()) {
+            checker.get().saw(message, startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         }
     }
 
@@ -88,13 +88,13 @@ public final class SafetyWatch {
 
     /** What was found so far; empty if nothing is checked. */
     public Optional<SafetyReport> report() {
-        return judge.map(SafetyChecker::report);
+        return checker.map(SafetyChecker::report);
     }
 
     /** Adds metrics to others; none if nothing is checked. */
     public List<Collector> metrics(List<Collector> others) {
         List<Collector> all = new ArrayList<>(others);
-        all.addAll(judge.map(checked -> List.of(
+        all.addAll(checker.map(checked -> List.of(
                         Collectors.counter(
                                 "rafthttp_safety_checked_messages_total",
                                 "Messages in which Raft's safety properties were checked",
@@ -114,7 +114,7 @@ public final class SafetyWatch {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "DELETE")) {
             return;
         }
-        if (judge.isEmpty()) {
+        if (checker.isEmpty()) {
             RefusedBody.respond(
                     request,
                     response,
@@ -122,16 +122,16 @@ public final class SafetyWatch {
                     HttpStatus.FORBIDDEN_403,
                     Json.errorOf("nothing is checked: expected a start with " + Experiment.CHECK_SAFETY));
         } else if (HttpMethod.DELETE.is(request.getMethod())) {
-            judge.get().forget();
+            checker.get().forget();
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();
         } else {
-            Json.respond(response, callback, HttpStatus.OK_200, judge.get().report());
+            Json.respond(response, callback, HttpStatus.OK_200, checker.get().report());
         }
     }
 
     @Override
     public String toString() {
-        return judge.map(SafetyChecker::toString).orElse("no safety checker");
+        return checker.map(SafetyChecker::toString).orElse("no safety checker");
     }
 }

@@ -195,7 +195,7 @@ function showTable(table, columns, rows, keyOf) {
   children(table.tBodies[0], rows, keyOf, make, (row, item) => shown.forEach((each, i) => each.show(row.children[i], item)));
 }
 
-/** The link that the user chose or, before that, the first one that is not well, or else the busiest one. */
+/** The link that the user chose or, before that, the first one that is unhealthy, or else the busiest one. */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
   const most = (a, b) => (b.sent > a.sent ? b : a);

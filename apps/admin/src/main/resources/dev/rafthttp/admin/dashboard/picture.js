@@ -4,7 +4,7 @@ import { shape } from "./dom.js";
 
 const WIDTH = 360;
 
-/** So many peers around a member have room for words, and so many members in a ring. The table has them all. */
+/** So many peers around a member have space for words, and so many members in a ring. The table has them all. */
 const MOST_PEERS = 6;
 const MOST_IN_RING = 3;
 
@@ -69,14 +69,14 @@ function lines(links, from, to) {
   });
 }
 
-/** The state of both lanes in words, beside their lines if there is room. */
-function words(links, from, to, hasRoom) {
+/** The state of both lanes in words, beside their lines if there is space. */
+function words(links, from, to, hasSpace) {
   const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
   const isLevel = Math.abs(from.y - to.y) < 1;
   let place = { x: middle.x, y: middle.y, "text-anchor": "middle" };
-  if (hasRoom && isLevel) {
+  if (hasSpace && isLevel) {
     place.y += 26;
-  } else if (hasRoom) {
+  } else if (hasSpace) {
     const isLeft = middle.x < WIDTH / 2;
     place = { x: middle.x + (isLeft ? -12 : 12), y: middle.y - 4, "text-anchor": isLeft ? "end" : "start" };
   }

@@ -47,9 +47,9 @@ public class LastEventIdFuzzTest {
 
     private static EventLog log() {
         EventLog log = new EventLog();
-        EventLog.Room room = log.keepingAll();
+        EventLog.Buffer buffer = log.keepingAll();
         for (int i = 0; i < EVENTS; i++) {
-            room.add("happened", Json.ok());
+            buffer.add("happened", Json.ok());
         }
         return log;
     }

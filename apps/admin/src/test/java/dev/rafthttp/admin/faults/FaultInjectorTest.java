@@ -21,10 +21,10 @@ class FaultInjectorTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private final FaultInjector faults = new FaultInjector();
-    private final RecordingWay way = new RecordingWay();
+    private final RecordingPath path = new RecordingPath();
 
     /** What happened, as text: the commit of a heartbeat that was sent, or what else was done. */
-    private static final class RecordingWay implements Way {
+    private static final class RecordingPath implements MessagePath {
         private final List<String> events = new CopyOnWriteArrayList<>();
 
         @Override
@@ -62,7 +62,7 @@ class FaultInjectorTest {
 
     private void pass(int first, int last) {
         for (int commit = first; commit <= last; commit++) {
-            assertThat(faults.pass(TestMessages.heartbeat(commit), way)).isNotNull();
+            assertThat(faults.pass(TestMessages.heartbeat(commit), path)).isNotNull();
         }
     }
 
@@ -70,7 +70,7 @@ class FaultInjectorTest {
     void shouldSendEverythingWhenThereIsNoRule() {
         pass(1, 3);
 
-        assertThat(way.events).containsExactly("1:1", "1:2", "1:3");
+        assertThat(path.events).containsExactly("1:1", "1:2", "1:3");
     }
 
     @Test
@@ -78,10 +78,10 @@ class FaultInjectorTest {
         set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
         pass(1, 3);
         Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
-        assertThat(faults.pass(other, way) == RaftCallback.TAKEN).isTrue();
-        assertThat(faults.pass(TestMessages.app(5), way) == RaftCallback.TAKEN).isTrue();
+        assertThat(faults.pass(other, path) == RaftCallback.TAKEN).isTrue();
+        assertThat(faults.pass(TestMessages.app(5), path) == RaftCallback.TAKEN).isTrue();
 
-        assertThat(way.events).containsExactly("fault 1", "fault 2", "1:3", "2:4", "1:0");
+        assertThat(path.events).containsExactly("fault 1", "fault 2", "1:3", "2:4", "1:0");
         RuleDocument rule = faults.document().rules().get(0);
         assertThat(rule.matched()).isEqualTo(3);
         assertThat(rule.applied()).isEqualTo(2);
@@ -92,7 +92,7 @@ class FaultInjectorTest {
         set("{\"action\":\"cut\",\"limit\":1}");
         pass(1, 2);
 
-        assertThat(way.events).containsExactly("fault 1", "cut 1", "1:2");
+        assertThat(path.events).containsExactly("fault 1", "cut 1", "1:2");
     }
 
     @Test
@@ -100,7 +100,7 @@ class FaultInjectorTest {
         set("{\"action\":\"duplicate\"}");
         pass(1, 2);
 
-        assertThat(way.events).containsExactly("1:1", "1:1", "1:2", "1:2");
+        assertThat(path.events).containsExactly("1:1", "1:1", "1:2", "1:2");
     }
 
     @Test
@@ -108,7 +108,7 @@ class FaultInjectorTest {
         set("{\"action\":\"reorder\",\"delay\":\"60m\"}");
         pass(1, 4);
 
-        assertThat(way.events).containsExactly("1:2", "1:1", "1:4", "1:3");
+        assertThat(path.events).containsExactly("1:2", "1:1", "1:4", "1:3");
     }
 
     @Test
@@ -116,7 +116,7 @@ class FaultInjectorTest {
         set("{\"action\":\"reorder\",\"delay\":\"1ms\"}");
         pass(1, 1);
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(way.events).containsExactly("1:1"));
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1"));
     }
 
     @Test
@@ -124,8 +124,8 @@ class FaultInjectorTest {
         set("{\"action\":\"delay\",\"delay\":\"50ms\",\"limit\":1}");
         pass(1, 3);
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(way.events).contains("1:1"));
-        assertThat(way.events).containsSubsequence("1:2", "1:3");
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).contains("1:1"));
+        assertThat(path.events).containsSubsequence("1:2", "1:3");
     }
 
     @Test
@@ -133,7 +133,7 @@ class FaultInjectorTest {
         set("{\"action\":\"delay\",\"delay\":\"60m\"}");
         pass(1, DelayedMessages.MAX_MESSAGES + 2);
 
-        assertThat(way.events)
+        assertThat(path.events)
                 .containsExactly(
                         "fault_delay_full " + (DelayedMessages.MAX_MESSAGES + 1),
                         "fault_delay_full " + (DelayedMessages.MAX_MESSAGES + 2));
@@ -144,23 +144,23 @@ class FaultInjectorTest {
     void shouldHoldTheStreamBackUntilItsTurnWhenThrottled() {
         int bytes = TestMessages.heartbeat(1).getSerializedSize();
         set("{\"action\":\"throttle\",\"bytesPerSecond\":" + bytes * 20 + "}");
-        CompletionStage<Void> first = faults.pass(TestMessages.heartbeat(1), way);
-        CompletionStage<Void> second = faults.pass(TestMessages.heartbeat(2), way);
+        CompletionStage<Void> first = faults.pass(TestMessages.heartbeat(1), path);
+        CompletionStage<Void> second = faults.pass(TestMessages.heartbeat(2), path);
 
         assertThat(first == RaftCallback.TAKEN).isFalse();
         await().atMost(LIMIT).until(second.toCompletableFuture()::isDone);
         assertThat(first.toCompletableFuture()).isDone();
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(way.events).containsExactly("1:1", "1:2"));
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1", "1:2"));
     }
 
     private List<String> lost(long seed, boolean othersCome) {
         set(seed, "{\"action\":\"drop\",\"probability\":0.3,\"from\":\"1\"},{\"action\":\"drop\",\"from\":\"2\"}");
-        RecordingWay recorded = new RecordingWay();
+        RecordingPath recorded = new RecordingPath();
         for (int commit = 1; commit <= 1_000; commit++) {
             assertThat(faults.pass(TestMessages.heartbeat(commit), recorded)).isNotNull();
             if (othersCome) {
                 Message other = TestMessages.fromPeer(TestMessages.heartbeat(0));
-                assertThat(faults.pass(other, new RecordingWay())).isNotNull();
+                assertThat(faults.pass(other, new RecordingPath())).isNotNull();
             }
         }
         List<String> lost = new ArrayList<>(recorded.events);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An API with more clients than it has room for. */
+/** An API with more clients than it has capacity for. */
 class CrowdedApiTest {
     private static final int CONNECTIONS = 16;
     private static final int READERS = 2;

@@ -26,7 +26,7 @@ public class ExperimentOptions {
     /** Reads the options. Wrong ones are added to the errors. */
     public Experiment check(ValidationErrors errors) {
         return new Experiment(
-                Values.truth(Experiment.CHECK_SAFETY, checkSafety, errors).orElse(false),
-                Values.truth(Experiment.ENABLE_FAULTS, enableFaults, errors).orElse(false));
+                Values.bool(Experiment.CHECK_SAFETY, checkSafety, errors).orElse(false),
+                Values.bool(Experiment.ENABLE_FAULTS, enableFaults, errors).orElse(false));
     }
 }

@@ -139,7 +139,7 @@ public class LimitOptions {
     /**
      * Reads a size in bytes, or with a unit.
      *
-     * @param otherwise if the option is not given, or is an error
+     * @param otherwise if the option is not given, or is invalid
      */
     public static long size(String option, @Nullable String text, long otherwise, ValidationErrors errors) {
         return size(option, text, otherwise, Long.MAX_VALUE, errors);

@@ -129,7 +129,7 @@ public final class PeerTlsOptions {
      */
     public Optional<PeerTls> check(
             Map<String, List<URI>> urls, Function<MemberId, String> names, ValidationErrors errors) {
-        Optional<Boolean> auth = Values.truth(CLIENT_CERT_AUTH, clientCertAuth, errors);
+        Optional<Boolean> auth = Values.bool(CLIENT_CERT_AUTH, clientCertAuth, errors);
         boolean asksPeers = auth.orElse(false);
         boolean mayAskPeers = asksPeers || auth.isEmpty() && clientCertAuth != null;
         AllowedPeers allowed = allowed(mayAskPeers, errors);
@@ -166,7 +166,7 @@ public final class PeerTlsOptions {
         return Optional.of(tls);
     }
 
-    /** @return the default if there is an error */
+    /** @return the default if the option is invalid */
     private Duration renewal(ValidationErrors errors) {
         if (renewal != null && certFile == null) {
             errors.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
@@ -175,7 +175,7 @@ public final class PeerTlsOptions {
         return Values.duration(RENEWAL, renewal, errors).orElse(PeerTls.USUAL_RENEWAL);
     }
 
-    /** The peers that the options allow. A list that has an error counts as not given. */
+    /** The peers that the options allow. A list that is invalid counts as not given. */
     private AllowedPeers allowed(boolean asksPeers, ValidationErrors errors) {
         List<String> names =
                 list(ALLOWED_CN, allowedCn, "CNs, of 1 character or more each, with commas between", asksPeers, errors);
@@ -195,7 +195,7 @@ public final class PeerTlsOptions {
         return new AllowedPeers(names, hosts);
     }
 
-    /** @return the default if there is an error */
+    /** @return the default if the option is invalid */
     private MemberBinding binding(boolean asksPeers, Function<MemberId, String> names, ValidationErrors errors) {
         String expected = "names with " + MemberBinding.PLACEHOLDERS + " in each, with commas between, or " + ANY;
         List<String> templates = list(MEMBER_NAME, memberName, expected, asksPeers, errors);
@@ -290,7 +290,7 @@ public final class PeerTlsOptions {
         /**
          * Reads their values, each null if it is not given. Adds what is wrong to the errors.
          *
-         * @return all that is safe if there is an error
+         * @return all that is safe if an option is invalid
          */
         public TlsProtocol read(
                 @Nullable String minVersion,

@@ -91,11 +91,11 @@ public final class Values {
     }
 
     /** Reads {@code true} or {@code false}. */
-    public static Optional<Boolean> truth(String option, @Nullable String text, ValidationErrors errors) {
-        return parse(option, text, Values::truth, "true or false", errors);
+    public static Optional<Boolean> bool(String option, @Nullable String text, ValidationErrors errors) {
+        return parse(option, text, Values::bool, "true or false", errors);
     }
 
-    private static boolean truth(String text) {
+    private static boolean bool(String text) {
         return switch (text) {
             case "true" -> true;
             case "false" -> false;
@@ -106,7 +106,7 @@ public final class Values {
     /**
      * Reads a whole number.
      *
-     * @param otherwise if the option is not given, or is an error
+     * @param otherwise if the option is not given, or is invalid
      */
     public static int number(
             String option, @Nullable String text, int least, int most, int otherwise, ValidationErrors errors) {

@@ -24,12 +24,12 @@ public final class AccessOptions {
                             + " trusts)")
     private @Nullable String trustedCaFile;
 
-    /** The token; empty if none is given, or if it is an error. */
+    /** The token; empty if none is given, or if it is invalid. */
     public Optional<TokenFile> token(ValidationErrors errors) {
         return Values.token(TOKEN_FILE, tokenFile, errors);
     }
 
-    /** The CA; empty if none is given, or if it is an error. */
+    /** The CA; empty if none is given, or if it is invalid. */
     public Optional<TrustedCa> trusted(ValidationErrors errors) {
         return Values.trustedCa(TRUSTED_CA_FILE, trustedCaFile, errors);
     }

@@ -42,7 +42,7 @@ public final class TapSource {
         return new TapClient(url.orElseThrow(), token, trusted, json);
     }
 
-    /** Reads the URL of a sidecar or relay; empty if it is an error. */
+    /** Reads the URL of a sidecar or relay; empty if it is invalid. */
     public static Optional<URI> address(String option, @Nullable String text, ValidationErrors errors) {
         String expected = HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX;
         return Values.parse(option, text, TapSource::address, expected, errors);

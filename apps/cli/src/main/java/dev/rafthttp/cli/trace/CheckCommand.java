@@ -53,28 +53,28 @@ public final class CheckCommand implements Callable<Integer> {
         TraceFiles traces = TraceFiles.of(files, errors);
         errors.throwIfAny();
         // Messages may be missing, so nothing is concluded from what is not there.
-        SafetyChecker judge = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, false, out::println);
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, false, out::println);
         try {
-            traces.read(new Judged(judge));
+            traces.read(new CheckingSink(checker));
         } catch (IOException e) {
             err.println("rafthttp check: " + e.getMessage());
             return 1;
         }
-        SafetyReport found = judge.report();
+        SafetyReport found = checker.report();
         out.println(found.count() + " violations of Raft's safety in " + found.messages() + " messages");
         return found.count() == 0 ? 0 : VIOLATED;
     }
 
-    private final class Judged implements TraceReader.Sink {
-        private final SafetyChecker judge;
+    private final class CheckingSink implements TraceReader.Sink {
+        private final SafetyChecker checker;
 
-        Judged(SafetyChecker judge) {
-            this.judge = judge;
+        CheckingSink(SafetyChecker checker) {
+            this.checker = checker;
         }
 
         @Override
         public boolean message(long line, Instant time, Message message) {
-            judge.saw(message, time.toEpochMilli());
+            checker.saw(message, time.toEpochMilli());
             return true;
         }
 

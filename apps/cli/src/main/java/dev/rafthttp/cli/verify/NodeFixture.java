@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * What surrounds the node while it is tried: a real sidecar, which can be killed and started again, and the peers behind
- * it, which are played. Belongs to one thread.
+ * it, which are simulated. Belongs to one thread.
  */
 final class NodeFixture implements AutoCloseable {
     private static final Duration GRACE = Duration.ofMillis(100);

@@ -24,14 +24,14 @@ final class RaftChecks {
 
     private RaftChecks() {}
 
-    static Verdict order(NodeFixture stage) throws InterruptedException {
-        SimulatedRaft raft = stage.raft();
+    static Verdict order(NodeFixture fixture) throws InterruptedException {
+        SimulatedRaft raft = fixture.raft();
         for (int i = 0; i < TRIES; i++) {
-            if (!raft.lead(stage.patience())) {
+            if (!raft.lead(fixture.patience())) {
                 return Verdict.wrong("It did not answer the heartbeats and the first append of a leader.");
             }
             long strays = raft.first().strays();
-            boolean areTaken = raft.append(APPENDS, 1, APPENDS, stage.patience());
+            boolean areTaken = raft.append(APPENDS, 1, APPENDS, fixture.patience());
             if (raft.first().strays() == strays) {
                 if (raft.refusals() > 0) {
                     return Verdict.wrong(
@@ -45,18 +45,18 @@ final class RaftChecks {
         return Verdict.notSeen(BUSY);
     }
 
-    static Verdict proposals(NodeFixture stage) throws InterruptedException {
-        SimulatedRaft raft = stage.raft();
-        Duration patience = stage.patience();
+    static Verdict proposals(NodeFixture fixture) throws InterruptedException {
+        SimulatedRaft raft = fixture.raft();
+        Duration patience = fixture.patience();
         if (!raft.lead(patience)) {
             return Verdict.notSeen(NO_RESPONSE);
         }
         if (!raft.fallSilent(patience)) {
             return Verdict.notSeen("Its leader was silent, and it did not ask for votes. So it always had a leader.");
         }
-        long before = stage.handedOver();
+        long before = fixture.handedOver();
         raft.propose();
-        if (!raft.await(patience, () -> stage.handedOver() > before)) {
+        if (!raft.await(patience, () -> fixture.handedOver() > before)) {
             return Verdict.notSeen("It read no messages.");
         }
         return raft.lead(patience)
@@ -64,19 +64,19 @@ final class RaftChecks {
                 : Verdict.wrong("It got a proposal while there was no leader. Then it did not answer a new leader.");
     }
 
-    static Verdict unreachable(NodeFixture stage) throws InterruptedException {
-        SimulatedRaft raft = stage.raft();
+    static Verdict unreachable(NodeFixture fixture) throws InterruptedException {
+        SimulatedRaft raft = fixture.raft();
         for (int i = 0; i < TRIES; i++) {
-            if (!raft.lead(stage.patience())) {
+            if (!raft.lead(fixture.patience())) {
                 return Verdict.notSeen(NO_RESPONSE);
             }
             long last = raft.lastIndex();
             // A new leader begins with an entry.
-            if (!raft.follow(Follower.GOOD, stage.patience()) || !isExtended(raft, last, stage.patience())) {
+            if (!raft.follow(Follower.GOOD, fixture.patience()) || !isExtended(raft, last, fixture.patience())) {
                 return Verdict.notSeen(NO_LEADER);
             }
             long term = raft.term();
-            Verdict verdict = afterABreak(stage);
+            Verdict verdict = afterABreak(fixture);
             if (raft.term() == term) {
                 return verdict;
             }
@@ -85,9 +85,9 @@ final class RaftChecks {
     }
 
     /** The node leads. Loses an entry on its way to the first peer, with the connection that had it. */
-    private static Verdict afterABreak(NodeFixture stage) throws InterruptedException {
-        SimulatedRaft raft = stage.raft();
-        Duration patience = stage.patience();
+    private static Verdict afterABreak(NodeFixture fixture) throws InterruptedException {
+        SimulatedRaft raft = fixture.raft();
+        Duration patience = fixture.patience();
         if (!isProposed(raft, patience)) {
             return Verdict.notSeen("It takes no proposals of its peers, so there was nothing that could be lost.");
         }
@@ -96,7 +96,7 @@ final class RaftChecks {
         if (!isProposed(raft, patience) || !raft.await(patience, () -> raft.committed() > match)) {
             return Verdict.notSeen("It did not replicate an entry to both peers.");
         }
-        NodeRequests requests = stage.requests();
+        NodeRequests requests = fixture.requests();
         int before = requests.count(Kind.SEND);
         requests.cut(Kind.SEND);
         if (!requests.await(patience, () -> requests.count(Kind.SEND) > before)) {
@@ -133,10 +133,10 @@ final class RaftChecks {
                         && raft.toFirst().stream().anyMatch(each -> each.getIndex() + each.getEntriesCount() > last));
     }
 
-    static Verdict snapshot(NodeFixture stage) throws InterruptedException {
-        SimulatedRaft raft = stage.raft();
-        Duration patience = stage.patience();
-        long last = raft.lastIndex() + stage.entries();
+    static Verdict snapshot(NodeFixture fixture) throws InterruptedException {
+        SimulatedRaft raft = fixture.raft();
+        Duration patience = fixture.patience();
+        long last = raft.lastIndex() + fixture.entries();
         for (int i = 0; i < TRIES; i++) {
             if (!raft.lead(patience)) {
                 return Verdict.notSeen(NO_RESPONSE);
@@ -154,7 +154,7 @@ final class RaftChecks {
             }
             long term = raft.term();
             raft.become(Follower.EMPTY);
-            stage.restart();
+            fixture.restart();
             boolean isSentMore = raft.await(patience, () -> !raft.toFirst().isEmpty());
             // A new leader begins anew with each follower.
             if (raft.term() == term) {

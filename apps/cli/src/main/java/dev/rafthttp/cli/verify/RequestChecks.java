@@ -13,23 +13,23 @@ final class RequestChecks {
 
     private RequestChecks() {}
 
-    static Verdict identity(NodeFixture stage) {
-        return stage.requests().isKnownBeforeSending()
+    static Verdict identity(NodeFixture fixture) {
+        return fixture.requests().isKnownBeforeSending()
                 ? Verdict.right("It asked for the member and the cluster of the sidecar before it sent a message.")
                 : Verdict.wrong("It sent messages, and had not asked for " + Kind.STATUS + " before.");
     }
 
-    static Verdict reconnect(NodeFixture stage) throws InterruptedException {
-        if (!stage.raft().lead(stage.patience())) {
+    static Verdict reconnect(NodeFixture fixture) throws InterruptedException {
+        if (!fixture.raft().lead(fixture.patience())) {
             return Verdict.notSeen(RaftChecks.NO_RESPONSE);
         }
-        NodeRequests requests = stage.requests();
+        NodeRequests requests = fixture.requests();
         List<Kind> broken = new ArrayList<>();
         for (Kind kind : List.of(Kind.SEND, Kind.READ, Kind.EVENTS)) {
             if (requests.isOpen(kind)) {
                 int before = requests.count(kind);
                 requests.cut(kind);
-                if (!requests.await(stage.patience(), () -> requests.count(kind) > before)) {
+                if (!requests.await(fixture.patience(), () -> requests.count(kind) > before)) {
                     return Verdict.wrong(
                             "The connection of its " + kind + " broke, and it did not make that request again.");
                 }
@@ -39,44 +39,44 @@ final class RequestChecks {
         if (broken.isEmpty()) {
             return Verdict.notSeen("It has no long request whose connection could break.");
         }
-        return stage.raft().lead(stage.patience())
+        return fixture.raft().lead(fixture.patience())
                 ? Verdict.right("The connections of these requests broke, and it made them again: "
                         + broken.stream().map(Kind::toString).collect(Collectors.joining(", ")) + ".")
                 : Verdict.wrong(
                         "Its connections broke. It made its requests again, but has not answered its leader since.");
     }
 
-    static Verdict peers(NodeFixture stage) throws InterruptedException {
-        NodeRequests requests = stage.requests();
+    static Verdict peers(NodeFixture fixture) throws InterruptedException {
+        NodeRequests requests = fixture.requests();
         int before = requests.count(Kind.PEERS);
         if (before == 0) {
             return Verdict.notSeen("It sets no peers. So its sidecar must have all of them in its options.");
         }
-        stage.restart();
-        return requests.await(stage.patience(), () -> requests.count(Kind.PEERS) > before)
+        fixture.restart();
+        return requests.await(fixture.patience(), () -> requests.count(Kind.PEERS) > before)
                 ? Verdict.right("The sidecar was started again, and it set its peers again.")
                 : Verdict.wrong("It had set its peers. The sidecar was started again, and it did not set them again.");
     }
 
-    static Verdict removal(NodeFixture stage) throws InterruptedException {
-        SimulatedRaft raft = stage.raft();
+    static Verdict removal(NodeFixture fixture) throws InterruptedException {
+        SimulatedRaft raft = fixture.raft();
         // As the leader it sends heartbeats all the time, so that its silence means something.
-        boolean isLeading = raft.lead(stage.patience()) && raft.follow(SimulatedRaft.Follower.GOOD, stage.patience());
+        boolean isLeading = raft.lead(fixture.patience()) && raft.follow(SimulatedRaft.Follower.GOOD, fixture.patience());
         long start = System.nanoTime();
-        if (!isLeading && !raft.await(stage.patience(), () -> raft.lastNanos() > start)) {
+        if (!isLeading && !raft.await(fixture.patience(), () -> raft.lastNanos() > start)) {
             return Verdict.notSeen("It sent nothing before its member was removed.");
         }
         raft.first().removeNode();
         // A node that only falls silent may do so at any time.
-        boolean isGone = raft.await(stage.patience(), () -> !stage.requests().isOpen() && isSilent(stage));
-        return isGone || isSilent(stage)
+        boolean isGone = raft.await(fixture.patience(), () -> !fixture.requests().isOpen() && isSilent(fixture));
+        return isGone || isSilent(fixture)
                 ? Verdict.right("Its member was removed from the cluster, and it sent nothing more.")
                 : Verdict.wrong("Its member was removed from the cluster, which " + Kind.EVENTS
                         + " tells. It went on sending messages.");
     }
 
-    private static boolean isSilent(NodeFixture stage) {
-        long last = Math.max(stage.raft().lastNanos(), stage.requests().lastNanos());
+    private static boolean isSilent(NodeFixture fixture) {
+        long last = Math.max(fixture.raft().lastNanos(), fixture.requests().lastNanos());
         return System.nanoTime() - last > SILENCE.toNanos();
     }
 }

@@ -23,7 +23,7 @@ enum Rule {
 
     @FunctionalInterface
     private interface Check {
-        Verdict run(NodeFixture stage) throws InterruptedException;
+        Verdict run(NodeFixture fixture) throws InterruptedException;
     }
 
     Rule(String text, Check check) {
@@ -50,8 +50,8 @@ enum Rule {
         return PAGE + "#" + this;
     }
 
-    Verdict tryOn(NodeFixture stage) throws InterruptedException {
-        return check.run(stage);
+    Verdict tryOn(NodeFixture fixture) throws InterruptedException {
+        return check.run(fixture);
     }
 
     @Override

@@ -67,7 +67,7 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
             transport.start();
         } catch (UncheckedIOException e) {
             throw new CannotRunException(
-                    "peer " + id + " is played by this command, and must have a free URL of this machine: "
+                    "peer " + id + " is simulated by this command, and must have a free URL of this machine: "
                             + e.getMessage(),
                     e);
         }
@@ -127,6 +127,6 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
 
     @Override
     public String toString() {
-        return "played peer " + id;
+        return "simulated peer " + id;
     }
 }

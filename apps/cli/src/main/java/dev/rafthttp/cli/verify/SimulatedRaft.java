@@ -15,7 +15,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Plays Raft for all peers of the node. They have one log, whose end they learn from the node, and which they extend by
+ * Simulates Raft for all peers of the node. They have one log, whose end they learn from the node, and which they extend by
  * entries without content, as every new leader does. Either the first peer leads, or all follow the node, or all are
  * silent. The first peer can also be a bad follower.
  *
@@ -31,7 +31,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
     private final SimulatedPeer first;
     private final List<SimulatedPeer> peers = new ArrayList<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "played-raft");
+        Thread thread = new Thread(task, "simulated-raft");
         thread.setDaemon(true);
         return thread;
     });
@@ -405,6 +405,6 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
 
     @Override
     public synchronized String toString() {
-        return "played peers, " + role + " in term " + term + ", log up to " + end;
+        return "simulated peers, " + role + " in term " + term + ", log up to " + end;
     }
 }

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         name = "verify-node",
         description =
                 "Tries whether a Raft node keeps the rules for a node behind a sidecar. Give it the options of the"
-                        + " node's sidecar, which it replaces, and start the node. It also plays the node's peers, at their URLs.",
+                        + " node's sidecar, which it replaces, and start the node. It also simulates the node's peers, at their URLs.",
         exitCodeList = {
             "0:the node breaks no rule that could be seen",
             "1:the node breaks a rule, or nothing could be seen; or the command cannot run, or was told to stop",
@@ -109,19 +109,19 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         if (options.peers().size() < LEAST_PEERS) {
             errors.missing(
                     "a member in --initial-cluster or --peer",
-                    "three members or more, of which this command plays all but the node's");
+                    "three members or more, of which this command simulates all but the node's");
         }
         options.tls()
                 .ifPresent(
-                        tls -> errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with played peers"));
+                        tls -> errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with simulated peers"));
         errors.throwIfAny();
         LogNames names = new LogNames();
         options.names().names().forEach(names::put);
         quiet(logs).apply(names);
         Thread stopper = interruptAtStop(Thread.currentThread());
-        try (NodeFixture stage = new NodeFixture(options, longest, many)) {
-            stage.start();
-            return verify(stage, options, chosen);
+        try (NodeFixture fixture = new NodeFixture(options, longest, many)) {
+            fixture.start();
+            return verify(fixture, options, chosen);
         } catch (InterruptedException e) {
             throw new CannotRunException("told to stop", e);
         } finally {
@@ -168,17 +168,17 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         return Set.of("debug", "trace").contains(logs.level()) ? logs : new Logs(logs.json(), "off");
     }
 
-    private int verify(NodeFixture stage, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
+    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
         out.println("Waiting for the node of member " + options.names().shown(options.member()) + " at "
                 + options.listenNode());
-        if (!stage.raft().fallSilent(UNTIL_THE_NODE_COMES)) {
+        if (!fixture.raft().fallSilent(UNTIL_THE_NODE_COMES)) {
             throw new CannotRunException(
                     "no node has asked its peers for votes within " + UNTIL_THE_NODE_COMES.toMinutes() + " minutes: is "
                             + options.listenNode() + " the sidecar that it uses?");
         }
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         for (Rule rule : chosen) {
-            Verdict verdict = rule.tryOn(stage);
+            Verdict verdict = rule.tryOn(fixture);
             counts.merge(verdict.kind(), 1, Integer::sum);
             out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.seen());
             if (verdict.kind() == Kind.WRONG) {

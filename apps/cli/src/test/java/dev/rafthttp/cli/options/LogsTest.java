@@ -106,7 +106,7 @@ class LogsTest {
     }
 
     @Test
-    void shouldWriteOneLineWithoutATerminalsCommandsWhenALineQuotesAStranger() {
+    void shouldWriteOneLineWithoutATerminalsCommandsWhenALineQuotesAnUntrustedClient() {
         String text = line(false);
 
         assertThat(text.lines().findFirst().orElseThrow()).endsWith("peer said \"a b [31mc 31m d e f\"");

@@ -53,8 +53,8 @@ final class FaultyGoNode {
             Map.of(
                     "r.lost[peer] = struct{}{}",
                     "if !breaks(\"unreachable\") { r.lost[peer] = struct{}{} }",
-                    "snapshotsLost(ways ...way) {\n",
-                    "snapshotsLost(ways ...way) {\nif breaks(\"snapshot\") { return }\n"),
+                    "snapshotsLost(modes ...mode) {\n",
+                    "snapshotsLost(modes ...mode) {\nif breaks(\"snapshot\") { return }\n"),
             // So that the node is still the leader after a restart of its sidecar on a busy machine.
             STORE,
             Map.of("ElectionTick: 10,", "ElectionTick: 30,"));

@@ -70,13 +70,13 @@ class RuleIT {
                 "--peer=3=" + urls.get(2));
         SidecarOptions options = new SidecarChecks(flags, new ValidationErrors()).conclude();
         Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
-        try (NodeFixture stage = new NodeFixture(options, PATIENCE, ENTRIES)) {
-            stage.start();
+        try (NodeFixture fixture = new NodeFixture(options, PATIENCE, ENTRIES)) {
+            fixture.start();
             Process node = start(program, broken, urls);
             try {
-                assertThat(stage.raft().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
+                assertThat(fixture.raft().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
                 for (Rule rule : Rule.values()) {
-                    verdicts.put(rule, rule.tryOn(stage));
+                    verdicts.put(rule, rule.tryOn(fixture));
                 }
             } finally {
                 node.destroyForcibly().onExit().join();

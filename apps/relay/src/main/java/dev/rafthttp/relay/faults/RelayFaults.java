@@ -4,7 +4,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.faults.Way;
+import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.member.MemberId;
@@ -61,11 +61,11 @@ public final class RelayFaults implements PostFaults {
 
     @Override
     public String toString() {
-        return "way to member " + receiver + " with " + faults;
+        return "path to member " + receiver + " with " + faults;
     }
 
     /** The sender decides about the way, and not the message's {@code from}. */
-    private final class FromSender implements Way {
+    private final class FromSender implements MessagePath {
         private final MemberId sender;
 
         FromSender(MemberId sender) {

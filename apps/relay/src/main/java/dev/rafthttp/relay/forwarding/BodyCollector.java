@@ -29,11 +29,11 @@ final class BodyCollector implements Runnable {
         void tooLarge();
 
         /**
-         * Memory has no room for the body. The collected bytes have been released.
+         * The body exceeds the memory limit. The collected bytes have been released.
          *
          * @param cause an OutOfMemoryError, or {@link NoRoomException}
          */
-        void noRoom(Throwable cause);
+        void memoryLimitExceeded(Throwable cause);
 
         void broken(Throwable cause);
     }
@@ -75,7 +75,7 @@ final class BodyCollector implements Runnable {
                 fits = take(chunk.getByteBuffer());
             } catch (OutOfMemoryError | NoRoomException e) {
                 body = ByteString.newOutput(0);
-                sink.noRoom(e);
+                sink.memoryLimitExceeded(e);
                 return;
             } catch (IOException e) {
                 body = ByteString.newOutput(0);
@@ -102,7 +102,7 @@ final class BodyCollector implements Runnable {
             whole = body.toByteString();
         } catch (OutOfMemoryError e) {
             body = ByteString.newOutput(0);
-            sink.noRoom(e);
+            sink.memoryLimitExceeded(e);
             return;
         }
         body = ByteString.newOutput(0);

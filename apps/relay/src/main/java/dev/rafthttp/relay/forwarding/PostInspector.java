@@ -173,7 +173,7 @@ public final class PostInspector {
                             refusal = inspect(request, body, charge, false);
                         } catch (OutOfMemoryError | NoRoomException e) {
                             // Decoding failed. Nothing has been counted or passed on.
-                            noRoom(e);
+                            memoryLimitExceeded(e);
                             return;
                         }
                         if (request.getAttribute(TAKEN) != null) {
@@ -194,9 +194,9 @@ public final class PostInspector {
                     }
 
                     @Override
-                    public void noRoom(Throwable cause) {
+                    public void memoryLimitExceeded(Throwable cause) {
                         charge.close();
-                        PostInspector.this.noRoom(request, response, callback, cause);
+                        PostInspector.this.memoryLimitExceeded(request, response, callback, cause);
                     }
 
                     @Override
@@ -242,7 +242,7 @@ public final class PostInspector {
                 .acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "refused a request from {} at {} to the member proxy of member {} with \"{}\": {}; {} more since the last such line",
+                    "refused a request from {} at {} to the proxy of member {} with \"{}\": {}; {} more since the last such line",
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
                     proxied,
@@ -252,14 +252,14 @@ public final class PostInspector {
         }
     }
 
-    private void noRoom(Request request, Response response, Callback callback, Throwable cause) {
+    private void memoryLimitExceeded(Request request, Response response, Callback callback, Throwable cause) {
         if (Failures.isByError(cause)) {
             traffic.exchangeFailed();
         }
         long suppressed = shortages.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "no room in the heap of {} bytes for a post to the member proxy of member {}: {}; {} more since the"
+                    "memory limit exceeded in the heap of {} bytes for a post to the proxy of member {}: {}; {} more since the"
                             + " last such line",
                     Runtime.getRuntime().maxMemory(),
                     proxied,
@@ -419,7 +419,7 @@ public final class PostInspector {
         long suppressed = undecodables.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "a post from {} at {} to the member proxy of member {} has {}; {} more since the last such line",
+                    "a post from {} at {} to the proxy of member {} has {}; {} more since the last such line",
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
                     proxied,
@@ -438,8 +438,8 @@ public final class PostInspector {
     }
 
     /**
-     * The next hop begins to answer, so it has the body. The body's room is free before the sender gets the response: a sender that
-     * posts one message after the other never finds the room taken by itself.
+     * The next hop begins to answer, so it has the body. The body's capacity is free before the sender gets the response: a sender that
+     * posts one message after the other never finds the capacity taken by itself.
      */
     void answering(Request request) {
         if (request.getAttribute(CHARGE) instanceof MemoryBudget.Charge charge) {

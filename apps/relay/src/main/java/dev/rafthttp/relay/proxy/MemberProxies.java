@@ -36,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All member proxies, and the one rule between them: <em>a message that A sent leaves by the transport that stands for A</em>.
+ * All member proxies, and the one rule between them: <em>a message that A sent leaves by the transport that proxies A</em>.
  *
  * <p>Changes are made under the lock of this object; messages pass without it.
  */
@@ -237,7 +237,7 @@ public final class MemberProxies implements AutoCloseable {
         proxies.clear();
     }
 
-    /** Passes messages from one member proxy's streams to the streams of another member proxy. */
+    /** Passes messages from the streams of one member proxy to those of another. */
     private final class Crossing implements RaftCallback {
         private final MemberId proxied;
         private final LogLimiter malformed = new LogLimiter(System::nanoTime);

@@ -50,7 +50,7 @@ public final class MemberProxy implements AutoCloseable {
     private volatile RelayMember member;
 
     /**
-     * @param member the member that it stands for
+     * @param member the member that it proxies
      * @param callback takes the messages that its streams bring
      * @param faults made in what is posted to it
      * @param couplings decide when its streams open and close
@@ -100,7 +100,7 @@ public final class MemberProxy implements AutoCloseable {
         this.frontend = new Frontend(threads, whole, grace, transport.tls(), limits.access());
     }
 
-    /** The configuration of the transport that stands for a member. */
+    /** The configuration of the transport that proxies a member. */
     public static TransportConfig config(RelayMember member, Topology topology, Duration grace, Limits limits) {
         TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
@@ -180,7 +180,7 @@ public final class MemberProxy implements AutoCloseable {
         transport.removePeer(other);
     }
 
-    /** Sends a message of the member that it stands for. The stage waits for room in the lane. */
+    /** Sends a message of the member that it proxies. The stage waits for capacity in the lane. */
     CompletionStage<Void> send(Message message) {
         return transport.streams().sendWhenRoom(message);
     }

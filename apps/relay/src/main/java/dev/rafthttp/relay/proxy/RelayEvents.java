@@ -25,8 +25,8 @@ public final class RelayEvents implements Coupling.Listener {
 
     private final Topology topology;
     private final Repeated.Later later;
-    private final EventLog.Room members;
-    private final EventLog.Room lanes;
+    private final EventLog.Buffer members;
+    private final EventLog.Buffer lanes;
     private final Repeated<Dial, String> dials;
     private final Repeated<Refusal, String> refusals;
 
@@ -80,8 +80,8 @@ public final class RelayEvents implements Coupling.Listener {
         this.later = later;
         members = log.keepingAll();
         lanes = log.keepingAll();
-        EventLog.Room failures = log.keepingNewest();
-        EventLog.Room refused = log.keepingNewest();
+        EventLog.Buffer failures = log.keepingNewest();
+        EventLog.Buffer refused = log.keepingNewest();
         dials = new Repeated<>(
                 TOLD_EVERY.toMillis(),
                 (dial, count, total, reason) -> failures.add(

@@ -14,7 +14,7 @@ import java.util.Optional;
  *
  * <p>If the relay is alone, each member proxy talks to all other members. If it stands beside a member, the member proxies of
  * the other members talk only to that member, and its own member proxy talks to the others over the uplinks. One rule holds
- * in both cases: <em>a message that A sent leaves by the transport that stands for A</em>.
+ * in both cases: <em>a message that A sent leaves by the transport that proxies A</em>.
  *
  * @param cluster all members' cluster
  * @param local the member beside it; empty if the relay is alone

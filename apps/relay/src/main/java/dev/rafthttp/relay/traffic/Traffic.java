@@ -36,7 +36,7 @@ public final class Traffic {
     }
 
     /**
-     * @param metrics receive everything that the transport that stands for a member counts
+     * @param metrics receive everything that the transport that proxies a member counts
      * @param tap is shown each message once, when it has come from its sender
      */
     public Traffic(Function<MemberId, TransportMetrics> metrics, Tap tap) {
@@ -87,7 +87,7 @@ public final class Traffic {
         return errors.sum();
     }
 
-    /** The streams of the transport that stands for a member. */
+    /** The streams of the transport that proxies a member. */
     public TransportMetrics streamsOf(MemberId proxied) {
         TransportMetrics counts = new TransportMetrics() {
             @Override

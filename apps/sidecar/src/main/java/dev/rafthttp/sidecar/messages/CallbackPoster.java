@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Posts received messages to the node, in order. There is one post at a time. It carries the messages that came while
  * the post before was being answered. A post that is not answered with 2xx is repeated, unchanged, until it is.
- * Meanwhile the inbox fills, and then the peers are held back.
+ * Meanwhile the inbox fills, and then the peers are backpressured.
  *
  * <p>The first post has no messages. It finds out whether there is a node.
  *

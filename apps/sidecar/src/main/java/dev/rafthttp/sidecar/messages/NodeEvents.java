@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells a sidecar's node what happens, apart from messages. Some events are also logged. Events that Raft depends on
- * have rooms of their own, because an outage repeats the same event again and again, and must not push them out.
+ * have buffers of their own, because an outage repeats the same event again and again, and must not push them out.
  *
  * <p>Called by several of the transport's threads at the same time. No method blocks.
  */
@@ -24,11 +24,11 @@ public final class NodeEvents {
 
     private final MemberId member;
     private final MemberNames names;
-    private final EventLog.Room snapshots;
-    private final EventLog.Room activity;
-    private final EventLog.Room others;
-    private final EventLog.Room outages;
-    private final EventLog.Room progress;
+    private final EventLog.Buffer snapshots;
+    private final EventLog.Buffer activity;
+    private final EventLog.Buffer others;
+    private final EventLog.Buffer outages;
+    private final EventLog.Buffer progress;
 
     private record Peer(MemberId peer) {}
 

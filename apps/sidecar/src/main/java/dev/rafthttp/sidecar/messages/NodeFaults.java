@@ -5,7 +5,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.faults.Way;
+import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.member.MemberId;
@@ -31,7 +31,7 @@ public final class NodeFaults {
     public BiFunction<Message, MemberId, CompletionStage<Void>> before(
             BiFunction<Message, MemberId, CompletionStage<Void>> node) {
         return (message, sender) ->
-                faults.pass(message, new NodeWay(Direction.INBOUND, passed -> node.apply(passed, sender)));
+                faults.pass(message, new NodePath(Direction.INBOUND, passed -> node.apply(passed, sender)));
     }
 
     /** Puts faults before the streams to peers, for the messages of the node. */
@@ -46,11 +46,11 @@ public final class NodeFaults {
     }
 
     /** From the node to its peers, or from the peers to the node. */
-    private final class NodeWay implements Way {
+    private final class NodePath implements MessagePath {
         private final Direction direction;
         private final Function<Message, CompletionStage<Void>> next;
 
-        NodeWay(Direction direction, Function<Message, CompletionStage<Void>> next) {
+        NodePath(Direction direction, Function<Message, CompletionStage<Void>> next) {
             this.direction = direction;
             this.next = next;
         }
@@ -78,12 +78,12 @@ public final class NodeFaults {
 
     private final class FaultyStreams implements StreamControl {
         private final StreamControl streams;
-        private final Way toPeers;
+        private final MessagePath toPeers;
 
         FaultyStreams(StreamControl streams) {
             this.streams = streams;
-            toPeers = new NodeWay(Direction.OUTBOUND, message -> {
-                // If there is no room, the transport drops the message and reports it.
+            toPeers = new NodePath(Direction.OUTBOUND, message -> {
+                // If there is no capacity, the transport drops the message and reports it.
                 boolean ignored = streams.offer(message);
                 return RaftCallback.TAKEN;
             });

@@ -16,7 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Received messages that wait for the node. Bounded in number and in bytes. While the inbox is full, one more message
- * of each stream and post may wait for room, and that stream or post is not read. This holds the peer back. So nothing
+ * of each stream and post may wait for capacity, and that stream or post is not read. This backpressures the peer. So nothing
  * is dropped here, memory does not grow, and no thread waits.
  *
  * <p>A peer that sends more than the node reads does not delay the others (ADR 39). Each peer has a queue, in which its
@@ -56,7 +56,7 @@ public final class NodeInbox {
      *
      * @param messages how many messages wait for the node
      * @param bytes their size
-     * @param backpressured how many more messages wait for room: one for each stream and post that is not read meanwhile
+     * @param backpressured how many more messages wait for capacity: one for each stream and post that is not read meanwhile
      * @param taken how many messages were handed over to the node since the start
      * @param inDoubt how many of these were being written when the reader's connection was lost
      */
@@ -91,11 +91,11 @@ public final class NodeInbox {
     }
 
     /**
-     * Adds a message, after the earlier ones of its peer. A message that is larger than the bound has room when nothing
+     * Adds a message, after the earlier ones of its peer. A message that is larger than the bound is accepted when nothing
      * else waits. Does not block.
      *
      * @param sender the peer whose stream or post brought the message
-     * @return {@link RaftCallback#TAKEN} if there was room. Otherwise a stage that is completed when there is, or when
+     * @return {@link RaftCallback#TAKEN} if there was capacity. Otherwise a stage that is completed when there is, or when
      *     the message is taken, on the thread that takes messages
      * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
      */
@@ -106,8 +106,8 @@ public final class NodeInbox {
                 throw closing();
             }
             PeerQueue queue = queueOf(sender);
-            if (queue.firstBackpressured() != null || !hasRoom(weight)) {
-                CompletionStage<Void> stage = queue.holdBack(message);
+            if (queue.firstBackpressured() != null || !hasCapacity(weight)) {
+                CompletionStage<Void> stage = queue.addBackpressured(message);
                 backpressured++;
                 return stage;
             }
@@ -133,7 +133,7 @@ public final class NodeInbox {
         return queue;
     }
 
-    private boolean hasRoom(int weight) {
+    private boolean hasCapacity(int weight) {
         return messages == 0 || (messages < maxMessages && bytes + weight <= maxBytes);
     }
 
@@ -161,15 +161,15 @@ public final class NodeInbox {
             doubted(some.size());
             throw e;
         } finally {
-            // In any case, because the peers of these messages are held back.
+            // In any case, because the peers of these messages are backpressured.
             admitted.forEach(stage -> stage.complete(null));
         }
         return some.size();
     }
 
     private void poll(long capacity, List<Message> some, List<CompletableFuture<Void>> admitted) {
-        long room = capacity;
-        while (room > 0 && !turns.isEmpty()) {
+        long budget = capacity;
+        while (budget > 0 && !turns.isEmpty()) {
             // The queue stays among the turns, so that it is not lost if memory runs out below.
             PeerQueue queue = turns.element();
             turn = queue.turn();
@@ -178,7 +178,7 @@ public final class NodeInbox {
                 continue;
             }
             if (queue.size() == 0) {
-                // Other peers have filled the inbox. The message needs no room, because it leaves at once.
+                // Other peers have filled the inbox. The message needs no capacity, because it leaves at once.
                 admit(queue, admitted);
             }
             long before = queue.bytes();
@@ -188,14 +188,14 @@ public final class NodeInbox {
             messages--;
             bytes -= weight;
             taken++;
-            room -= weight + Long.BYTES;
+            budget -= weight + Long.BYTES;
             some.add(message);
         }
     }
 
     /**
-     * Gives room to messages that are held back. A peer that already has its share of the inbox stays held back, so
-     * that room is left for the others.
+     * Admits messages that are backpressured. A peer that already has its share of the inbox stays backpressured, so
+     * that capacity is left for the others.
      *
      * @param peers how many peers share the inbox
      */
@@ -206,7 +206,7 @@ public final class NodeInbox {
         for (PeerQueue queue : turns) {
             Message next = queue.firstBackpressured();
             while (next != null
-                    && hasRoom(DecodedSize.weight(next))
+                    && hasCapacity(DecodedSize.weight(next))
                     && queue.size() * peers < maxMessages
                     && queue.bytes() * peers < maxBytes) {
                 admit(queue, admitted);
@@ -244,7 +244,7 @@ public final class NodeInbox {
         return new Status(messages, bytes, backpressured, taken, inDoubt);
     }
 
-    /** Refuses all further messages. The stages of messages that wait for room fail. */
+    /** Refuses all further messages. The stages of messages that wait for capacity fail. */
     public void close() {
         List<CompletableFuture<Void>> refused = new ArrayList<>();
         synchronized (this) {

@@ -55,7 +55,7 @@ final class NodeReader implements Callback {
     private final AtomicBoolean draining = new AtomicBoolean(true);
 
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final AtomicReference<Write> write = new AtomicReference<>(Write.UNDER_WAY);
+    private final AtomicReference<Write> write = new AtomicReference<>(Write.IN_FLIGHT);
     private volatile long lastWriteNanos;
 
     // Belong to the owner of the token.
@@ -66,7 +66,7 @@ final class NodeReader implements Callback {
     private enum Write {
         NONE,
         STARTED,
-        UNDER_WAY,
+        IN_FLIGHT,
         COMPLETED
     }
 
@@ -121,7 +121,7 @@ final class NodeReader implements Callback {
      */
     void close() {
         if (closed.compareAndSet(false, true)) {
-            if (write.get() == Write.UNDER_WAY) {
+            if (write.get() == Write.IN_FLIGHT) {
                 connection.close();
             }
             signal();
@@ -185,7 +185,7 @@ final class NodeReader implements Callback {
     private boolean write(ByteBuffer piece) {
         write.set(Write.STARTED);
         response.write(false, piece, this);
-        if (!write.compareAndSet(Write.STARTED, Write.UNDER_WAY)) {
+        if (!write.compareAndSet(Write.STARTED, Write.IN_FLIGHT)) {
             return true;
         }
         if (closed.get()) {

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one peer in the {@link NodeInbox}, in their order: first those that have room, then those that are
- * held back. Guarded by the lock of the inbox.
+ * The messages of one peer in the {@link NodeInbox}, in their order: first those that are admitted, then those that are
+ * backpressured. Guarded by the lock of the inbox.
  */
 final class PeerQueue {
     private final MemberId peer;
@@ -19,7 +19,7 @@ final class PeerQueue {
     private long bytes;
     private long turn;
 
-    /** A message that waits for room, and the stage for which its stream or post waits. */
+    /** A message that waits for capacity, and the stage for which its stream or post waits. */
     private record Backpressured(Message message, CompletableFuture<Void> taken) {}
 
     /** @param turn the turn of the first message */
@@ -37,12 +37,12 @@ final class PeerQueue {
         return turn;
     }
 
-    /** How many messages have room. */
+    /** How many messages are admitted. */
     int size() {
         return waiting.size();
     }
 
-    /** The bytes of the messages that have room. */
+    /** The bytes of the messages that are admitted. */
     long bytes() {
         return bytes;
     }
@@ -51,33 +51,33 @@ final class PeerQueue {
         return waiting.isEmpty() && backpressured.isEmpty();
     }
 
-    /** Adds a message that has room. No message may be held back. */
+    /** Adds a message that is admitted. No message may be backpressured. */
     void add(Message message, int weight) {
         waiting.add(message);
         bytes += weight;
     }
 
-    /** Adds a message that has no room. Returns its stage. */
-    CompletableFuture<Void> holdBack(Message message) {
+    /** Adds a message that has no capacity. Returns its stage. */
+    CompletableFuture<Void> addBackpressured(Message message) {
         CompletableFuture<Void> taken = new CompletableFuture<>();
         backpressured.add(new Backpressured(message, taken));
         return taken;
     }
 
-    /** The first message that is held back; null if there is none. */
+    /** The first message that is backpressured; null if there is none. */
     @Nullable Message firstBackpressured() {
         Backpressured first = backpressured.peek();
         return first == null ? null : first.message;
     }
 
-    /** Gives room to the first message that is held back. Adds its stage to a list. */
+    /** Admits the first message that is backpressured. Adds its stage to a list. */
     void admit(List<CompletableFuture<Void>> stages) {
         stages.add(backpressured.element().taken);
         Backpressured first = backpressured.remove();
         add(first.message, DecodedSize.weight(first.message));
     }
 
-    /** Removes the first message, which must have room. */
+    /** Removes the first message, which must be admitted. */
     Message remove() {
         Message first = waiting.remove();
         int weight = DecodedSize.weight(first);
@@ -86,7 +86,7 @@ final class PeerQueue {
         return first;
     }
 
-    /** Removes the messages that are held back, and adds their stages to a list. */
+    /** Removes the messages that are backpressured, and adds their stages to a list. */
     void refuse(List<CompletableFuture<Void>> stages) {
         backpressured.forEach(each -> stages.add(each.taken));
         backpressured.clear();
@@ -94,6 +94,6 @@ final class PeerQueue {
 
     @Override
     public String toString() {
-        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + backpressured.size() + " held back";
+        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + backpressured.size() + " backpressured";
     }
 }

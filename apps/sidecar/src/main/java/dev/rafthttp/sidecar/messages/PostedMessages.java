@@ -129,14 +129,14 @@ public final class PostedMessages {
         long suppressed = SHORTAGES.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "no room in the heap of {} bytes for a message of the node: {}; {} more since the last such line",
+                    "memory limit exceeded in the heap of {} bytes for a message of the node: {}; {} more since the last such line",
                     Runtime.getRuntime().maxMemory(),
                     cause.getMessage(),
                     suppressed);
         }
         refuse(
                 HttpStatus.SERVICE_UNAVAILABLE_503,
-                "the message at offset " + offset + " has no room in the heap of "
+                "the message at offset " + offset + " exceeds the memory limit in the heap of "
                         + Runtime.getRuntime().maxMemory() + " bytes: send a smaller message, or try again later");
     }
 

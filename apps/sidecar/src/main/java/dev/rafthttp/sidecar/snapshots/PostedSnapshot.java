@@ -179,12 +179,12 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         } catch (OutOfMemoryError | NoRoomException e) {
             decoder.close();
             ErrorGuard.answered(request, e);
-            busy("the message has no room in the heap of "
+            busy("the message exceeds the memory limit in the heap of "
                     + Runtime.getRuntime().maxMemory() + " bytes: send a smaller message, or try again later");
             long suppressed = SHORTAGES.acquire();
             if (suppressed >= 0) {
                 LOG.warn(
-                        "no room in the heap for the message of a snapshot of the node: {}; {} more since the last"
+                        "memory limit exceeded for the message of a snapshot of the node: {}; {} more since the last"
                                 + " such line",
                         e.getMessage(),
                         suppressed);

@@ -67,7 +67,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    /** A member whose snapshots take more than is left gets no further one, so that there is room for the next leader's. */
+    /** A member whose snapshots take more than is left gets no further one, so that there is capacity for the next leader's. */
     private void checkShare(long sender) throws IOException {
         long stored = filesOf(sender).stream()
                 .mapToLong(file -> file.toFile().length())

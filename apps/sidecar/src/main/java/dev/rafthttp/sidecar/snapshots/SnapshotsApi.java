@@ -58,7 +58,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     private final ReceivedSnapshots snapshotStore;
     private final ResourceService files = new ResourceService();
     private final Semaphore sending = new Semaphore(MAX_SENDING);
-    private final Set<PostedSnapshot> underWay = ConcurrentHashMap.newKeySet();
+    private final Set<PostedSnapshot> inFlight = ConcurrentHashMap.newKeySet();
 
     /** @param snapshotStore the snapshot data that came from peers */
     public SnapshotsApi(MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
@@ -72,13 +72,13 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     /** How many snapshots of the node are being sent. */
-    public int underWay() {
-        return underWay.size();
+    public int inFlight() {
+        return inFlight.size();
     }
 
     /** Tells the node that all snapshots that are still being sent have failed, because the sidecar is stopping. */
     public void giveUp() {
-        underWay.forEach(PostedSnapshot::giveUp);
+        inFlight.forEach(PostedSnapshot::giveUp);
     }
 
     @Override
@@ -265,19 +265,19 @@ public final class SnapshotsApi extends Handler.Abstract {
             String id = new MemberId(message.getTo()) + "-" + Long.toUnsignedString(metadata.getTerm()) + "-"
                     + Long.toUnsignedString(metadata.getIndex());
             posted.sending(id, new MemberId(message.getTo()));
-            underWay.add(posted);
+            inFlight.add(posted);
             outgoing.sending(message);
             transport.sendSnapshot(message, posted, posted.dataBytes()).whenComplete((done, failure) -> {
                 sending.release();
                 try {
                     posted.ended(failure);
                 } finally {
-                    underWay.remove(posted);
+                    inFlight.remove(posted);
                 }
             });
         } catch (RuntimeException | Error e) {
             sending.release();
-            underWay.remove(posted);
+            inFlight.remove(posted);
             throw e;
         }
     }

@@ -43,7 +43,7 @@ public final class NodeMetrics {
                         () -> inbox.status().bytes()),
                 Collectors.gauge(
                         "rafthttp_node_backpressured_messages",
-                        "Messages that wait for room, and whose streams and posts are not read meanwhile",
+                        "Messages under backpressure, whose streams and posts are not read meanwhile",
                         () -> inbox.status().backpressured()),
                 Collectors.counter(
                         "rafthttp_node_taken_messages_total",

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Peers share the inbox. The test plays their streams and the node, on one thread. */
+/** Peers share the inbox. The test simulates their streams and the node, on one thread. */
 class NodeInboxTest {
     private static final int MESSAGES = 100;
     private static final int BYTES = 1 << 20;
@@ -29,7 +29,7 @@ class NodeInboxTest {
     private final Stream flood = new Stream(1);
     private final Stream other = new Stream(2);
 
-    /** Numbers its messages, and stops while it is held back. */
+    /** Numbers its messages, and stops while it is backpressured. */
     private final class Stream {
         private final MemberId peer;
         private long sent;
@@ -93,7 +93,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldGiveOnePeerAllTheRoom() {
+    void shouldGiveOnePeerAllTheCapacity() {
         flood.fill(10);
 
         assertThat(inbox.size()).isEqualTo(MESSAGES);
@@ -116,7 +116,7 @@ class NodeInboxTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1000, 100_000})
-    void shouldLeaveTheFreedRoomToAPeerThatHasLessThanItsShare(int size) {
+    void shouldLeaveTheFreedCapacityToAPeerThatHasLessThanItsShare(int size) {
         flood.fill(size);
         other.fill(size);
 
@@ -183,7 +183,7 @@ class NodeInboxTest {
         List<Message> taken = new ArrayList<>();
         for (int step = 0; step < 3000; step++) {
             Stream stream = streams.get(random.nextInt(streams.size()));
-            // As a post does, which may come while the stream is held back.
+            // As a post does, which may come while the stream is backpressured.
             stream.send(random.nextInt(100));
             stream.send(random.nextInt(20), 1 << random.nextInt(16));
             if (random.nextBoolean()) {
@@ -204,7 +204,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldRefuseWhatIsBackpressuredAndKeepWhatHasRoomWhenClosed() {
+    void shouldRefuseWhatIsBackpressuredAndKeepWhatHasCapacityWhenClosed() {
         flood.fill(10);
         other.send(10);
         inbox.close();

@@ -88,7 +88,7 @@ class ObjectSplitterTest {
     }
 
     @Test
-    void shouldHaveNoRoomWhileAnotherBodyHoldsAnUnfinishedObject() {
+    void shouldHaveNoCapacityWhileAnotherBodyHoldsAnUnfinishedObject() {
         ByteBuffer unfinished = StandardCharsets.UTF_8.encode("{\"context\":\"" + "A".repeat(400_000));
         ObjectSplitter first = large();
         first.split(unfinished.duplicate());

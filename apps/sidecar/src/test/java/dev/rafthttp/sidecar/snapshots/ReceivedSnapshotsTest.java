@@ -118,7 +118,7 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldKeepRoomForOthersWhenOneMemberSendsSnapshotDataWithoutEnd() throws Exception {
+    void shouldKeepCapacityForOthersWhenOneMemberSendsSnapshotDataWithoutEnd() throws Exception {
         ReceivedSnapshots snapshotStore =
                 new ReceivedSnapshots(new FileSnapshotStore(folder, 350), new RecordingCallback());
         snapshotStore.receive(snapshot(0xa, 1), snapshotData());

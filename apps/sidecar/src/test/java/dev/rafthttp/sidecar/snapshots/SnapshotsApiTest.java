@@ -131,7 +131,7 @@ class SnapshotsApiTest {
             assertThat(post()).as("of post %d", i).isNotEqualTo(503);
         }
         // The response may come first.
-        await().untilAsserted(() -> assertThat(api.underWay()).isZero());
+        await().untilAsserted(() -> assertThat(api.inFlight()).isZero());
     }
 
     @Test

@@ -52,7 +52,7 @@ final class Demo {
     /**
      * Runs the demo.
      *
-     * @return the exit status. 0 if all is well, or if the user stopped the run. 1 if replicas differ, if an
+     * @return the exit status. 0 on success, or if the user stopped the run. 1 if replicas differ, if an
      *     acknowledged write is lost, or if the store stood still
      */
     int run() {

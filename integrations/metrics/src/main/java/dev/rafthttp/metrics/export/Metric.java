@@ -171,7 +171,7 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                         prefix + "_inflights_total",
                         label,
                         "Snapshots with data that are being " + done + " now",
-                        counts -> snapshots.apply(counts).underWay.get()),
+                        counts -> snapshots.apply(counts).inFlight.get()),
                 of(
                         MetricType.HISTOGRAM,
                         prefix + "_total_duration_seconds",

@@ -41,13 +41,13 @@ final class PeerCounts implements PeerMetrics {
 
     /** The snapshots with data of one direction. */
     static final class Snapshots {
-        final AtomicInteger underWay = new AtomicInteger();
+        final AtomicInteger inFlight = new AtomicInteger();
         final AtomicLong bytes = new AtomicLong();
         final LongAdder failed = new LongAdder();
         final Durations durations = Durations.ofSnapshots();
 
         private void ended(long more) {
-            underWay.decrementAndGet();
+            inFlight.decrementAndGet();
             bytes.addAndGet(more);
         }
     }
@@ -147,7 +147,7 @@ final class PeerCounts implements PeerMetrics {
 
     @Override
     public void snapshotSending() {
-        snapshotsSent.underWay.incrementAndGet();
+        snapshotsSent.inFlight.incrementAndGet();
     }
 
     @Override
@@ -164,7 +164,7 @@ final class PeerCounts implements PeerMetrics {
 
     @Override
     public void snapshotReceiving() {
-        snapshotsReceived.underWay.incrementAndGet();
+        snapshotsReceived.inFlight.incrementAndGet();
     }
 
     @Override

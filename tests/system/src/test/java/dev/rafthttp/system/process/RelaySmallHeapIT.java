@@ -197,7 +197,7 @@ class RelaySmallHeapIT {
                 .as("%s", outcomes)
                 .containsKey("503")
                 .doesNotContainKey("204");
-        assertThat(relay.output()).contains("no room in the heap");
+        assertThat(relay.output()).contains("memory limit exceeded in the heap");
 
         // More than the heap holds, one after the other.
         await().atMost(PATIENCE).untilAsserted(this::assertPasses);

@@ -85,8 +85,8 @@ func (n *notebook) expect(t *testing.T, wanted string) {
 	}
 }
 
-// A played sidecar is that of member 1 in cluster 2. The test decides what it does.
-type played struct {
+// A fake sidecar is that of member 1 in cluster 2. The test decides what it does.
+type fakeSidecar struct {
 	*httptest.Server
 	// Frames that were posted, as "to text".
 	posted chan string
@@ -106,8 +106,8 @@ type played struct {
 
 type connKey struct{}
 
-func play(t *testing.T) *played {
-	p := &played{posted: make(chan string, 100), events: make(chan string, 100), messages: make(chan string, 100),
+func newFakeSidecar(t *testing.T) *fakeSidecar {
+	p := &fakeSidecar{posted: make(chan string, 100), events: make(chan string, 100), messages: make(chan string, 100),
 		peers: make(chan string, 100), snapshots: make(chan string, 100), run: "first", snapshotStatus: 202}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
@@ -165,7 +165,7 @@ func pass(w http.ResponseWriter, r *http.Request, texts chan string) {
 }
 
 // read takes a frame, or several, and what follows them up to the end of the body.
-func (p *played) read(body io.Reader, into chan string) {
+func (p *fakeSidecar) read(body io.Reader, into chan string) {
 	for {
 		var length uint64
 		if binary.Read(body, binary.BigEndian, &length) != nil {
@@ -185,14 +185,14 @@ func (p *played) read(body io.Reader, into chan string) {
 	}
 }
 
-func (p *played) breakPost() {
+func (p *fakeSidecar) breakPost() {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	p.post.Close()
 }
 
 // restart ends the events, and begins them anew as those of another run.
-func (p *played) restart(run string) {
+func (p *fakeSidecar) restart(run string) {
 	p.mutex.Lock()
 	p.run = run
 	p.mutex.Unlock()
@@ -204,7 +204,7 @@ func framed(l letter) string {
 	return string(binary.BigEndian.AppendUint64(nil, uint64(len(data)))) + string(data)
 }
 
-func start(t *testing.T, p *played, change func(*Config)) (*Client[letter], *notebook) {
+func start(t *testing.T, p *fakeSidecar, change func(*Config)) (*Client[letter], *notebook) {
 	raft := &notebook{leader: make(chan struct{}), notes: make(chan string, 1000)}
 	config := Config{URL: p.URL, Member: 1, Cluster: 2, Log: slog.New(slog.NewTextHandler(testOutput{t}, nil))}
 	if change != nil {

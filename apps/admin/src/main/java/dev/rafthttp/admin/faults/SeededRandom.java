@@ -1,14 +1,14 @@
 package dev.rafthttp.admin.faults;
 
 /**
- * Chance from a seed that does not depend on how messages of different directions interleave. The numbers of the n-th message
+ * Random numbers from a seed that do not depend on how messages of different directions interleave. The numbers of the n-th message
  * of a rule in one direction follow only from the seed, the rule, the direction and n. The mixing is that of SplitMix64.
  */
-final class Chance {
+final class SeededRandom {
     private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
     private static final double UNIT = 0x1.0p-53;
 
-    private Chance() {}
+    private SeededRandom() {}
 
     private static long mixed(long value) {
         long z = value + GOLDEN_GAMMA;

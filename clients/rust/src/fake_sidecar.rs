@@ -11,7 +11,7 @@ use std::thread;
 use protobuf::Message as _;
 use raft::eraftpb::Message;
 
-pub(crate) struct Played {
+pub(crate) struct FakeSidecar {
     pub url: String,
     /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATABASE", "peers JSON", and "deleted PATH".
     pub told: Receiver<String>,
@@ -57,16 +57,16 @@ impl Connection for UnixStream {
     }
 }
 
-impl Played {
-    pub fn start() -> Played {
+impl FakeSidecar {
+    pub fn start() -> FakeSidecar {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        Played::serve(url, None, move || Box::new(listener.accept().unwrap().0))
+        FakeSidecar::serve(url, None, move || Box::new(listener.accept().unwrap().0))
     }
 
-    pub fn start_at_socket(path: &Path, token: &'static str) -> Played {
+    pub fn start_at_socket(path: &Path, token: &'static str) -> FakeSidecar {
         let listener = UnixListener::bind(path).unwrap();
-        Played::serve(format!("unix:{}", path.display()), Some(token), move || Box::new(listener.accept().unwrap().0))
+        FakeSidecar::serve(format!("unix:{}", path.display()), Some(token), move || Box::new(listener.accept().unwrap().0))
     }
 
     /// Its threads end with the process of the tests.
@@ -74,7 +74,7 @@ impl Played {
         url: String,
         token: Option<&'static str>,
         accept: impl Fn() -> Box<dyn Connection> + Send + 'static,
-    ) -> Played {
+    ) -> FakeSidecar {
         let ((tell, told), (events, sent_events), (messages, sent_messages)) = (channel(), channel(), channel());
         let script = Arc::new(Script {
             token,
@@ -85,14 +85,14 @@ impl Played {
             events: Mutex::new(sent_events),
             messages: Mutex::new(sent_messages),
         });
-        let played = Played { url, told, events, messages, script: script.clone() };
+        let fake = FakeSidecar { url, told, events, messages, script: script.clone() };
         thread::spawn(move || {
             loop {
                 let (connection, script) = (accept(), script.clone());
                 thread::spawn(move || script.serve(connection));
             }
         });
-        played
+        fake
     }
 
     /// Breaks the connection with the messages of the node.

@@ -3,9 +3,9 @@ package dev.rafthttp.admin.faults;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 
-/** The way of a message, after faults. Any thread. No method blocks. */
-public interface Way {
-    /** Sends a message on. The stage is completed when there is room for the next one. */
+/** Where a message goes after fault injection. Any thread. No method blocks. */
+public interface MessagePath {
+    /** Sends a message on. The stage is completed when there is capacity for the next one. */
     CompletionStage<Void> send(Message message);
 
     /** Closes the stream that would carry a message. */
