@@ -46,7 +46,7 @@ struct Waiting {
 }
 
 impl Queue {
-    /// Returns the letter if there is no capacity. A large one is accepted if no other waits.
+    /// Returns the letter if the queue is full. A large one is accepted if no other waits.
     pub fn offer(&self, letter: Letter) -> Result<(), Letter> {
         let mut waiting = self.0.lock().unwrap();
         let is_full = waiting.letters.len() >= MAX_MESSAGES || waiting.bytes + letter.message.len() > MAX_BYTES;

@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param apiConnections how many connections to the API may be in use
  * @param apiReaders how many readers of the tap there may be, and how many of events
  * @param peers how many peers or members the API accepts
- * @param snapshotBytes how many bytes the snapshot data in the folder for received ones may have together
+ * @param snapshotBytes how many bytes the snapshot data from peers may take in its folder
  */
 public record Limits(
         HeapLimits heap,

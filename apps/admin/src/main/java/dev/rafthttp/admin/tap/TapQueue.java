@@ -24,13 +24,13 @@ final class TapQueue implements PagedResponse.Pages {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long bytes;
 
-    /** How many messages had no capacity. All threads that bring messages count here, each in a place of its own. */
+    /** How many messages found the queue full. All threads that bring messages count here, each in a place of its own. */
     private final LongAdder missed = new LongAdder();
 
     /** How many of them the reader has been told of. */
     private long told;
 
-    /** Whether there was no capacity for the last message. Then a message is only counted, without the lock. */
+    /** Whether the queue was full for the last message. Then a message is only counted, without the lock. */
     private volatile boolean full;
 
     private volatile @Nullable PagedResponse reader;

@@ -36,7 +36,7 @@ export async function document_(path, patienceMillis = 10_000) {
   return (await ask(path, {}, AbortSignal.timeout(patienceMillis))).json();
 }
 
-/** Gives each line of an streaming response to a function, until the response ends or the signal aborts it. */
+/** Gives each line of a streaming response to a function, until the response ends or the signal aborts it. */
 export async function lines(path, headers, signal, opened, take) {
   const response = await ask(path, headers, signal);
   opened();

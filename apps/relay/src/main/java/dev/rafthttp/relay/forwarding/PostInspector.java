@@ -117,7 +117,7 @@ public final class PostInspector {
         if (!isSnapshot) {
             return Optional.empty();
         }
-        // The member gets the header of a snapshot before the relay has read its message.
+        // The member gets the HTTP headers of a snapshot before the relay has read its message.
         Optional<MemberId> peer = named(request).filter(this::isPeer);
         if (peer.isEmpty()) {
             return Optional.of(new Refused(
@@ -438,8 +438,8 @@ public final class PostInspector {
     }
 
     /**
-     * The next hop begins to answer, so it has the body. The body's capacity is free before the sender gets the response: a sender that
-     * posts one message after the other never finds the capacity taken by itself.
+     * The next hop begins to answer, so it has the body. The body's memory is free before the sender gets the response: a sender that
+     * posts one message after the other never finds the memory taken by itself.
      */
     void answering(Request request) {
         if (request.getAttribute(CHARGE) instanceof MemoryBudget.Charge charge) {

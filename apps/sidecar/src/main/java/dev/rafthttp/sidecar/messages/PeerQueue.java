@@ -51,13 +51,13 @@ final class PeerQueue {
         return waiting.isEmpty() && backpressured.isEmpty();
     }
 
-    /** Adds a message that is admitted. No message may be backpressured. */
+    /** Admits a message. No message may be backpressured. */
     void add(Message message, int weight) {
         waiting.add(message);
         bytes += weight;
     }
 
-    /** Adds a message that has no capacity. Returns its stage. */
+    /** Adds a message that does not fit. Returns its stage. */
     CompletableFuture<Void> addBackpressured(Message message) {
         CompletableFuture<Void> taken = new CompletableFuture<>();
         backpressured.add(new Backpressured(message, taken));

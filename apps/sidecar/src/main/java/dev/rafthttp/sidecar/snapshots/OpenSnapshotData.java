@@ -45,7 +45,7 @@ final class OpenSnapshotData implements HttpContent {
     }
 
     /**
-     * Opens snapshot data.
+     * Opens the data of a snapshot.
      *
      * @param resource the same file. Only its name is used
      * @throws java.nio.file.NoSuchFileException if there is none

@@ -125,7 +125,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         return store.delete(term, index);
     }
 
-    /** The path of snapshot's data file, which need not exist. */
+    /** The path of a snapshot's data file, which need not exist. */
     Path path(long term, long index) {
         return store.path(term, index);
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 
 /**
- * The SQLite snapshot data of a member's disk. It has three tables: a few named states, log entries by index, and snapshot
+ * The SQLite database of a member's disk. It has three tables: a few named states, log entries by index, and snapshot
  * chunks by snapshot and number. Nothing is on the disk before {@link #commit}.
  *
  * <p>The file is locked as long as it is open, so that two processes can never be the same member. Not thread-safe.

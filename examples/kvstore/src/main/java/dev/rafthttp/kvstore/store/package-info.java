@@ -1,5 +1,5 @@
 /**
- * The disks of members. There are two kinds: an SQLite snapshot data, and one in memory for members that share a process.
+ * The disks of members. There are two kinds: an SQLite database, and one in memory for members that share a process.
  */
 @NullMarked
 package dev.rafthttp.kvstore.store;

@@ -92,7 +92,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldSaySoWhenTheFileIsNoSnapshotData() throws IOException {
+    void shouldSaySoWhenTheFileIsNoDatabase() throws IOException {
         Path other = Files.createDirectory(folder.resolve("other"));
         Files.writeString(other.resolve("raft.db"), "not a database, and long enough to be read as one".repeat(10));
 
