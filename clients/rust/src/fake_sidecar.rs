@@ -140,7 +140,7 @@ impl Script {
             "POST /v1/snapshots" => {
                 let message = body.message(&mut request).unwrap();
                 let data = String::from_utf8(body.rest(&mut request)).unwrap();
-                self.tell(format!("snapshot {message} {database}"));
+                self.tell(format!("snapshot {message} {data}"));
                 respond(&mut request, *self.snapshot.lock().unwrap(), b"");
             }
             "GET /v1/snapshots/7-1200" => respond(&mut request, *self.snapshot.lock().unwrap(), b"database"),

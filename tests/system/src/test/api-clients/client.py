@@ -10,8 +10,8 @@ import time
 
 from node_side import Client
 from node_side.api.default import (
-    delete_database,
-    get_database,
+    delete_snapshot_data,
+    get_snapshot_data,
     get_peer,
     health,
     list_peers,
@@ -63,10 +63,10 @@ assert "c" in check(get_peer.sync_detailed("c", client=a), 404).error
 posted = File(payload=io.BytesIO(framed(SNAPSHOT) + DATABASE))
 assert check(send_snapshot.sync_detailed(client=a, body=posted), 202).id == "b-1-9"
 deadline = time.monotonic() + 20
-while (received := get_database.sync_detailed("1", "9", client=b)).status_code == 404:
+while (received := get_snapshot_data.sync_detailed("1", "9", client=b)).status_code == 404:
     assert time.monotonic() < deadline, "the database did not come"
     time.sleep(0.05)
 assert check(received, 200).payload.read() == DATABASE
-part = get_database.sync_detailed("1", "9", client=b, range_="bytes=1-3")
+part = get_snapshot_data.sync_detailed("1", "9", client=b, range_="bytes=1-3")
 assert check(part, 206).payload.read() == DATABASE[1:4]
-check(delete_database.sync_detailed("1", "9", client=b), 204)
+check(delete_snapshot_data.sync_detailed("1", "9", client=b), 204)
