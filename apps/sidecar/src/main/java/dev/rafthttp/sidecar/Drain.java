@@ -63,7 +63,7 @@ final class Drain {
     private long toPeers() {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().values().stream())
-                .mapToLong(lane -> lane.queuedMessages() + lane.inFlight())
+                .mapToLong(lane -> lane.queuedMessages() + lane.underWay())
                 .sum();
     }
 }
