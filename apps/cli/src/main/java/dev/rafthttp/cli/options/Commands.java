@@ -7,8 +7,10 @@ import dev.rafthttp.admin.config.Version;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -109,6 +111,7 @@ public final class Commands {
                         return help;
                     }
                     CommandSpec command = last(parsed).commandSpec();
+                    refuseRepeatedOptions(last(parsed));
                     check(command, file, errors);
                     settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
                     return new CommandLine.RunLast().execute(parsed);
@@ -147,8 +150,8 @@ public final class Commands {
                 .footerHeading("%n")
                 .footer(FOOTER)
                 .exitCodeListHeading(EXIT_HEADING)
-.optionListHeading("%nOptions:%n")
-.sortOptions(false);
+                .optionListHeading("%nOptions:%n")
+                .sortOptions(false);
     }
 
     /** Adds to the errors whatever the command line and the file contain that is not an option of the command. */
@@ -157,6 +160,18 @@ public final class Commands {
                 .getUnmatchedArguments()
                 .forEach(given -> errors.unknown(given, "one of the options that --help lists"));
         file.check(command.options().stream().map(Settings::key).collect(Collectors.toSet()), errors);
+    }
+
+    /** For an option in a group, picocli would begin the group anew, and silently lose its other options. */
+    private static void refuseRepeatedOptions(ParseResult parsed) {
+        Set<String> seen = new HashSet<>();
+        for (OptionSpec option : parsed.matchedOptions()) {
+            if (!option.isMultiValue() && !seen.add(option.longestName())) {
+                throw new CommandLine.ParameterException(
+                        parsed.commandSpec().commandLine(),
+                        "option '" + option.longestName() + "' should be specified only once");
+            }
+        }
     }
 
     private static ParseResult last(ParseResult parsed) {
