@@ -110,7 +110,8 @@ impl Api {
         let connection = Connection(tokio::spawn(async move { drop(connection.await) }));
         let response = sender.send_request(request).await.map_err(told)?;
         let status = response.status();
-        let mut response = ResponseBody { body: response.into_body(), buffer: BytesMut::new(), _connection: connection };
+        let mut response =
+            ResponseBody { body: response.into_body(), buffer: BytesMut::new(), _connection: connection };
         if status.is_success() {
             return Ok(response);
         }

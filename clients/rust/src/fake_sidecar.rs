@@ -66,7 +66,9 @@ impl FakeSidecar {
 
     pub fn start_at_socket(path: &Path, token: &'static str) -> FakeSidecar {
         let listener = UnixListener::bind(path).unwrap();
-        FakeSidecar::serve(format!("unix:{}", path.display()), Some(token), move || Box::new(listener.accept().unwrap().0))
+        FakeSidecar::serve(format!("unix:{}", path.display()), Some(token), move || {
+            Box::new(listener.accept().unwrap().0)
+        })
     }
 
     /// Its threads end with the process of the tests.

@@ -38,11 +38,11 @@
 
 mod api;
 mod events;
+#[cfg(all(test, unix))]
+mod fake_sidecar;
 mod inbox;
 mod links;
 mod outbox;
-#[cfg(all(test, unix))]
-mod fake_sidecar;
 mod snapshot;
 #[cfg(all(test, unix))]
 mod tests;

@@ -191,7 +191,14 @@ class MainTest {
         environment.put("RAFTHTTP_PEER_DIALECT", "gossip");
         String config = file("slow-delay: soon\n");
 
-        assertThat(run("sidecar", "--config-file", config, "--max-node-readers=0", "--name=a", "--initial-cluster", LAB))
+        assertThat(run(
+                        "sidecar",
+                        "--config-file",
+                        config,
+                        "--max-node-readers=0",
+                        "--name=a",
+                        "--initial-cluster",
+                        LAB))
                 .isEqualTo(2);
         assertThat(errLines())
                 .map(line -> line.split(" ", -1)[2])

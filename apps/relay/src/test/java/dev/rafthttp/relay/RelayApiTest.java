@@ -245,9 +245,11 @@ class RelayApiTest {
     @Test
     void shouldChangeNothingWhenAFrontendIsTaken() throws Exception {
         try (ScriptedOrigin squatter = new ScriptedOrigin()) {
-            HttpResponse<String> httpResponse = ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
+            HttpResponse<String> httpResponse =
+                    ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);
-            assertThat(error(httpResponse)).isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
+            assertThat(error(httpResponse))
+                    .isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
 
             httpResponse = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);

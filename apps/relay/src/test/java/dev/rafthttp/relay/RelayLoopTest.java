@@ -77,7 +77,8 @@ class RelayLoopTest {
         String via = viaOfTheRelay();
         byte[] snapshotData = new byte[64 << 20];
         assertLoop(
-                "POST /raft/snapshot HTTP/1.1\nHost: a\nVia: " + via + "\nContent-Length: " + snapshotData.length + "\n\n",
+                "POST /raft/snapshot HTTP/1.1\nHost: a\nVia: " + via + "\nContent-Length: " + snapshotData.length
+                        + "\n\n",
                 snapshotData);
     }
 

@@ -109,7 +109,9 @@ class ApiDocumentTest extends SidecarFixture {
         String at = operation + " → " + httpResponse.statusCode();
         JsonNode responses = document.at("/paths/"
                 + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method + "/responses");
-        assertThat(responses.has(String.valueOf(httpResponse.statusCode()))).as(at).isTrue();
+        assertThat(responses.has(String.valueOf(httpResponse.statusCode())))
+                .as(at)
+                .isTrue();
         JsonNode response = resolved(responses.get(String.valueOf(httpResponse.statusCode())));
         response.path("headers")
                 .properties()
@@ -121,7 +123,8 @@ class ApiDocumentTest extends SidecarFixture {
             assertThat(httpResponse.body().read()).as(at).isEqualTo(-1);
             return httpResponse.statusCode();
         }
-        String given = httpResponse.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
+        String given =
+                httpResponse.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
         if (!response.has("content")) {
             assertThat(given).as(at).isEmpty();
             return httpResponse.statusCode();
@@ -324,17 +327,20 @@ class ApiDocumentTest extends SidecarFixture {
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
                 .isEqualTo(206);
         assertThat(exercise("head " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
+        assertThat(exercise(
+                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
                 .isEqualTo(200);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
                 .isEqualTo(416);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-None-Match", "*"))
                 .isEqualTo(304);
         String past = "Sun, 06 Nov 1994 08:49:37 GMT";
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
+        assertThat(exercise(
+                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
                 .isEqualTo(412);
         String future = "Thu, 06 Nov 2098 08:49:37 GMT";
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
+        assertThat(exercise(
+                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
                 .isEqualTo(304);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-8")).isEqualTo(404);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1")).isEqualTo(400);

@@ -113,7 +113,8 @@ class MetricsTest extends SidecarFixture {
                 Limits.OF_JVM.withAccess(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
         awaitStreams();
         post(frames(1, 1));
-        Message fromUnknownMember = Sidecars.message(1).toBuilder().setFrom(0x77).build();
+        Message fromUnknownMember =
+                Sidecars.message(1).toBuilder().setFrom(0x77).build();
         post(Sidecars.frame(fromUnknownMember));
         ask("POST", nodeB.resolve("/v1/messages"), "text/plain", new byte[0]);
         ask(

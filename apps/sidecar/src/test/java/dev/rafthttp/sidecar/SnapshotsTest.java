@@ -200,7 +200,8 @@ class SnapshotsTest extends SidecarFixture {
 
         assertThat(range.statusCode()).isEqualTo(206);
         assertThat(range.body()).isEqualTo(Arrays.copyOfRange(snapshotData, 1_000_000, 1_000_100));
-        assertThat(range.headers().firstValue("Content-Range")).contains("bytes 1000000-1000099/" + snapshotData.length);
+        assertThat(range.headers().firstValue("Content-Range"))
+                .contains("bytes 1000000-1000099/" + snapshotData.length);
         assertThat(fetch("GET", "1-5", "Range", "bytes=9999999-").statusCode()).isEqualTo(416);
         assertThat(fetch("DELETE", "1-5").statusCode()).isEqualTo(204);
         assertThat(fetch("GET", "1-5").statusCode()).isEqualTo(404);

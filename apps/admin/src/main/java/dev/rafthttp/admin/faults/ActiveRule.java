@@ -77,7 +77,8 @@ final class ActiveRule {
 
     /** How long to delay the n-th message of its direction. */
     long delayNanos(Message message, long n) {
-        return rule.delay().toNanos() + (long) (rule.jitter().toNanos() * SeededRandom.number(of(message).state, n, JITTER));
+        return rule.delay().toNanos()
+                + (long) (rule.jitter().toNanos() * SeededRandom.number(of(message).state, n, JITTER));
     }
 
     /** How long a message has to wait so that its direction has no more bytes per second than allowed. */

@@ -151,8 +151,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         }
 
         private Optional<MemberId> member(String name) {
-            return value(name)
-                    .flatMap(text -> names.apply(text).or(() -> memberId(prefix + name, text)));
+            return value(name).flatMap(text -> names.apply(text).or(() -> memberId(prefix + name, text)));
         }
 
         private Optional<MemberId> memberId(String name, String text) {

@@ -77,10 +77,10 @@ class DashboardFilesTest {
                             assertThat(ask("GET", path).statusCode()).as(path).isEqualTo(200));
             assertThat(paths(IMPORT, ask("GET", "/dashboard/dashboard.js").body()))
                     .hasSizeGreaterThan(4)
-                    .allSatisfy(
-                            script -> assertThat(ask("GET", "/dashboard" + script).statusCode())
-                                    .as(script)
-                                    .isEqualTo(200));
+                    .allSatisfy(script -> assertThat(
+                                    ask("GET", "/dashboard" + script).statusCode())
+                            .as(script)
+                            .isEqualTo(200));
             assertThat(ask("HEAD", "/").body()).isEmpty();
             assertThat(ask("POST", "/").statusCode()).isEqualTo(405);
         }
@@ -91,7 +91,8 @@ class DashboardFilesTest {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
             server.start();
 
-            for (String path : List.of("/dashboard/", "/dashboard/Main.class", "/dashboard/..%2f..%2fMain.class", "/index.html")) {
+            for (String path :
+                    List.of("/dashboard/", "/dashboard/Main.class", "/dashboard/..%2f..%2fMain.class", "/index.html")) {
                 assertThat(ask("GET", path).statusCode()).as(path).isIn(299, 400);
             }
         }

@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.trace.TraceReader;
 import dev.rafthttp.codec.FrameDecoder;
 import dev.rafthttp.codec.FrameLimits;

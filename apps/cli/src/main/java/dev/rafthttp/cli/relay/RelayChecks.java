@@ -7,11 +7,11 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.MemberId;
@@ -53,8 +53,8 @@ final class RelayChecks {
         this.frontends = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, errors);
         this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.peering.targets, errors);
         this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.peering.uplinks, errors);
-        this.givenIds =
-                NamedValues.parseSingle(RelayFlags.MEMBER_IDS, flags.cluster.memberIds, MemberId::parse, Values.ID, errors);
+        this.givenIds = NamedValues.parseSingle(
+                RelayFlags.MEMBER_IDS, flags.cluster.memberIds, MemberId::parse, Values.ID, errors);
     }
 
     /** @throws dev.rafthttp.admin.config.ValidationException if there is any error */

@@ -46,58 +46,48 @@ final class RelayFlags {
     @Mixin
     final ShutdownOptions shutdown = new ShutdownOptions();
 
-
     static final class Cluster extends ClusterOptions {
-    @Option(
-            names = MEMBER_IDS,
-            paramLabel = "a=HEX,…",
-            description = "IDs that cannot be derived, of members that joined later; needs --cluster-id")
-    @Nullable String memberIds;
+        @Option(
+                names = MEMBER_IDS,
+                paramLabel = "a=HEX,…",
+                description = "IDs that cannot be derived, of members that joined later; needs --cluster-id")
+        @Nullable String memberIds;
 
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster's ID (default: derived)")
+        @Nullable String clusterId;
 
-    @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster's ID (default: derived)")
-    @Nullable String clusterId;
-
-
-    @Option(
-            names = LOCAL,
-            paramLabel = "NAME",
-            description = "the member this relay stands beside (default: none, it stands in front of all of them)")
-    @Nullable String local;
-
-
+        @Option(
+                names = LOCAL,
+                paramLabel = "NAME",
+                description = "the member this relay stands beside (default: none, it stands in front of all of them)")
+        @Nullable String local;
     }
 
     static final class Peering {
-    @Option(
-            names = TARGETS,
-            paramLabel = "a=REAL,…",
-            description = "where each member really listens for peers; with --local, that member's")
-    @Nullable String targets;
+        @Option(
+                names = TARGETS,
+                paramLabel = "a=REAL,…",
+                description = "where each member really listens for peers; with --local, that member's")
+        @Nullable String targets;
 
+        @Option(
+                names = LISTEN_UPLINK,
+                paramLabel = "URL",
+                description = "with --local, where the other members' relays reach this one")
+        @Nullable String listenUplink;
 
-    @Option(
-            names = LISTEN_UPLINK,
-            paramLabel = "URL",
-            description = "with --local, where the other members' relays reach this one")
-    @Nullable String listenUplink;
-
-
-    @Option(
-            names = UPLINKS,
-            paramLabel = "b=URL,…",
-            description = "with --local, where the relay of each other member listens for uplinks")
-    @Nullable String uplinks;
-
-
+        @Option(
+                names = UPLINKS,
+                paramLabel = "b=URL,…",
+                description = "with --local, where the relay of each other member listens for uplinks")
+        @Nullable String uplinks;
     }
 
     static final class Experiments extends ExperimentOptions {
-    @Option(
-            names = FAULTS_SCRIPT,
-            paramLabel = "FILE",
-            description = "YAML that says when to make which faults; a report follows at the end")
-    @Nullable String faultsScript;
-
+        @Option(
+                names = FAULTS_SCRIPT,
+                paramLabel = "FILE",
+                description = "YAML that says when to make which faults; a report follows at the end")
+        @Nullable String faultsScript;
     }
 }

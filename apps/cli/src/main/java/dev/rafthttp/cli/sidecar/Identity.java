@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.sidecar.messages.MemberNames;

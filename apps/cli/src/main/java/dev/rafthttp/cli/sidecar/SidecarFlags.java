@@ -50,90 +50,76 @@ public final class SidecarFlags {
     @Mixin
     final ShutdownOptions shutdown = new ShutdownOptions();
 
-
     static final class Member extends MemberOptions {
-    @Option(
-            names = MEMBER_ID,
-            paramLabel = "HEX",
-            description = "this member, instead of --name and --initial-cluster; with --cluster-id and --peer")
-    @Nullable String memberId;
+        @Option(
+                names = MEMBER_ID,
+                paramLabel = "HEX",
+                description = "this member, instead of --name and --initial-cluster; with --cluster-id and --peer")
+        @Nullable String memberId;
 
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster, with --member-id")
+        @Nullable String clusterId;
 
-    @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster, with --member-id")
-    @Nullable String clusterId;
-
-
-    @Option(
-            names = PEER,
-            paramLabel = "HEX=URL,…",
-            description = "with --member-id, a member and where it listens; once for each")
-    @Nullable List<String> peers;
-
-
+        @Option(
+                names = PEER,
+                paramLabel = "HEX=URL,…",
+                description = "with --member-id, a member and where it listens; once for each")
+        @Nullable List<String> peers;
     }
 
     static final class Peering {
-    @Option(
-            names = LISTEN_PEER_URLS,
-            paramLabel = "URL,…",
-            description = "where peers reach this member (default: this member's own URLs)")
-    @Nullable String listenPeerUrls;
+        @Option(
+                names = LISTEN_PEER_URLS,
+                paramLabel = "URL,…",
+                description = "where peers reach this member (default: this member's own URLs)")
+        @Nullable String listenPeerUrls;
 
+        @Option(
+                names = PEER_DIALECT,
+                paramLabel = "DIALECT",
+                defaultValue = "push",
+                description = "push if the peers are other sidecars, etcd if they are etcd members (default push)")
+        String peerDialect = "";
 
-    @Option(
-            names = PEER_DIALECT,
-            paramLabel = "DIALECT",
-            defaultValue = "push",
-            description = "push if the peers are other sidecars, etcd if they are etcd members (default push)")
-    String peerDialect = "";
-
-
-    @Option(
-            names = SERVER_VERSION,
-            paramLabel = "VERSION",
-            defaultValue = "3.6.0",
-            description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
-    String serverVersion = "";
-
-
+        @Option(
+                names = SERVER_VERSION,
+                paramLabel = "VERSION",
+                defaultValue = "3.6.0",
+                description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
+        String serverVersion = "";
     }
 
     static final class Api extends ApiOptions {
-    @Option(
-            names = CALLBACK_URL,
-            paramLabel = "URL",
-            description = "where to post received messages (default: nowhere, the node reads GET /v1/messages)")
-    @Nullable String callbackUrl;
+        @Option(
+                names = CALLBACK_URL,
+                paramLabel = "URL",
+                description = "where to post received messages (default: nowhere, the node reads GET /v1/messages)")
+        @Nullable String callbackUrl;
 
-
-    @Option(
-            names = NODE_TRUSTED_CA_FILE,
-            paramLabel = "FILE",
-            description = "the CA that must have issued the node's certificate, if " + CALLBACK_URL
-                    + " is https, PEM (default: the CAs that Java trusts)")
-    @Nullable String nodeTrustedCaFile;
-
-
+        @Option(
+                names = NODE_TRUSTED_CA_FILE,
+                paramLabel = "FILE",
+                description = "the CA that must have issued the node's certificate, if " + CALLBACK_URL
+                        + " is https, PEM (default: the CAs that Java trusts)")
+        @Nullable String nodeTrustedCaFile;
     }
 
     static final class State extends StateOptions {
-    @Option(
-            names = Folders.SNAPSHOT_DIR,
-            paramLabel = "DIR",
-            description =
-                    "where received snapshot data is kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
-    @Nullable String snapshotDir;
-
-
+        @Option(
+                names = Folders.SNAPSHOT_DIR,
+                paramLabel = "DIR",
+                description =
+                        "where received snapshot data is kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
+        @Nullable String snapshotDir;
     }
 
     static final class Limits extends LimitOptions {
-    @Option(
-            names = MAX_SNAPSHOT_DIR_BYTES,
-            paramLabel = "SIZE",
-            description = "the most that received snapshot data may take there (default: all of the disk but a twentieth,"
-                    + " or but 1GiB of a large one)")
-    @Nullable String maxSnapshotDirBytes;
-
+        @Option(
+                names = MAX_SNAPSHOT_DIR_BYTES,
+                paramLabel = "SIZE",
+                description =
+                        "the most that received snapshot data may take there (default: all of the disk but a twentieth,"
+                                + " or but 1GiB of a large one)")
+        @Nullable String maxSnapshotDirBytes;
     }
 }

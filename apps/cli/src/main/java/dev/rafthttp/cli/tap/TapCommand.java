@@ -2,9 +2,9 @@ package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.PrintStream;
 import java.util.concurrent.Callable;

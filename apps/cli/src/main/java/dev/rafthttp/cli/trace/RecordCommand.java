@@ -2,10 +2,10 @@ package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.tap.TapClient;
 import dev.rafthttp.cli.tap.TapSource;
 import java.nio.file.Path;

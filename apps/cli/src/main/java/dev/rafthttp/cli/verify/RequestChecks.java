@@ -61,14 +61,16 @@ final class RequestChecks {
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
         SimulatedRaft raft = fixture.raft();
         // As the leader it sends heartbeats all the time, so that its silence means something.
-        boolean isLeading = raft.lead(fixture.patience()) && raft.follow(SimulatedRaft.Follower.GOOD, fixture.patience());
+        boolean isLeading =
+                raft.lead(fixture.patience()) && raft.follow(SimulatedRaft.Follower.GOOD, fixture.patience());
         long start = System.nanoTime();
         if (!isLeading && !raft.await(fixture.patience(), () -> raft.lastNanos() > start)) {
             return Verdict.notSeen("It sent nothing before its member was removed.");
         }
         raft.first().removeNode();
         // A node that only falls silent may do so at any time.
-        boolean isGone = raft.await(fixture.patience(), () -> !fixture.requests().isOpen() && isSilent(fixture));
+        boolean isGone =
+                raft.await(fixture.patience(), () -> !fixture.requests().isOpen() && isSilent(fixture));
         return isGone || isSilent(fixture)
                 ? Verdict.right("Its member was removed from the cluster, and it sent nothing more.")
                 : Verdict.wrong("Its member was removed from the cluster, which " + Kind.EVENTS

@@ -3,10 +3,10 @@ package dev.rafthttp.cli.verify;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.sidecar.SidecarChecks;
 import dev.rafthttp.cli.sidecar.SidecarFlags;
 import dev.rafthttp.cli.verify.Verdict.Kind;
@@ -112,8 +112,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
                     "three members or more, of which this command simulates all but the node's");
         }
         options.tls()
-                .ifPresent(
-                        tls -> errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with simulated peers"));
+                .ifPresent(tls ->
+                        errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with simulated peers"));
         errors.throwIfAny();
         LogNames names = new LogNames();
         options.names().names().forEach(names::put);

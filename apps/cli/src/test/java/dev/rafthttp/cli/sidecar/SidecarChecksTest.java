@@ -151,7 +151,8 @@ class SidecarChecksTest {
     void shouldRefuseAnIdWhenItIsGivenTwiceInOtherWords() {
         flags.member.memberId = "a";
         flags.member.clusterId = "1";
-        flags.member.peers = List.of("a=http://127.0.0.1:11380", "0B=http://127.0.0.1:11381", "b=http://127.0.0.1:11382");
+        flags.member.peers =
+                List.of("a=http://127.0.0.1:11380", "0B=http://127.0.0.1:11381", "b=http://127.0.0.1:11382");
 
         assertInvalids("--peer \"b\": expected an ID that no other member has");
     }

@@ -192,7 +192,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
         private final Callback callback;
         private boolean early;
 
-        ResponseListener(RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
+        ResponseListener(
+                RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
             super(request, onward, response, callback);
             this.request = request;
             this.onward = onward;

@@ -94,6 +94,7 @@ final class PeerQueue {
 
     @Override
     public String toString() {
-        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + backpressured.size() + " backpressured";
+        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + backpressured.size()
+                + " backpressured";
     }
 }

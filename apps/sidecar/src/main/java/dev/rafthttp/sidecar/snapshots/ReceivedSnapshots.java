@@ -74,8 +74,9 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
                 .sum();
         long free = store.freeBytes();
         if (stored > free) {
-            throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored + " bytes from member "
-                    + Long.toHexString(sender) + ", and the last " + free + " bytes are kept for other members");
+            throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored
+                    + " bytes from member " + Long.toHexString(sender) + ", and the last " + free
+                    + " bytes are kept for other members");
         }
     }
 
@@ -98,9 +99,10 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         Path file = path(term, index);
         Claims before = claims.getOrDefault(file, new Claims(sender, Files.exists(file) ? 1 : 0));
         if (before.sender != sender) {
-            throw new SnapshotStoreException(new IOException("the node has not deleted the snapshot data of term " + term
-                    + " and index " + index + " that came from member "
-                    + Long.toHexString(before.sender)));
+            throw new SnapshotStoreException(
+                    new IOException("the node has not deleted the snapshot data of term " + term
+                            + " and index " + index + " that came from member "
+                            + Long.toHexString(before.sender)));
         }
         claims.put(file, new Claims(sender, before.count + 1));
     }

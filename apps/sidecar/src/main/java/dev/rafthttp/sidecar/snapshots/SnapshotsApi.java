@@ -61,7 +61,8 @@ public final class SnapshotsApi extends Handler.Abstract {
     private final Set<PostedSnapshot> inFlight = ConcurrentHashMap.newKeySet();
 
     /** @param snapshotStore the snapshot data that came from peers */
-    public SnapshotsApi(MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
+    public SnapshotsApi(
+            MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.events = events;

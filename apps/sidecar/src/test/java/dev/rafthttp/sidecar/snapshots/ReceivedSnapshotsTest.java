@@ -66,7 +66,8 @@ class ReceivedSnapshotsTest {
 
         assertThatThrownBy(() -> snapshotStore.receive(other, new ByteArrayInputStream(new byte[7])))
                 .isInstanceOf(SnapshotStoreException.class)
-                .hasMessage("the node has not deleted the snapshot data of term 7 and index 1200 that came from member a");
+                .hasMessage(
+                        "the node has not deleted the snapshot data of term 7 and index 1200 that came from member a");
 
         assertThat(snapshotStore.path(TERM, INDEX)).hasSize(100);
         assertGoneWithOneDelete(snapshotStore);
@@ -80,7 +81,8 @@ class ReceivedSnapshotsTest {
             throw new AssertionError("of Raft");
         });
         ReceivedSnapshots snapshotStore = snapshotStore(raft);
-        assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, snapshotData())).isInstanceOf(AssertionError.class);
+        assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, snapshotData()))
+                .isInstanceOf(AssertionError.class);
         assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
 
         raft.onProcess(message -> {});

@@ -164,7 +164,10 @@ public final class KvCluster implements AutoCloseable {
         TransportConfig config =
                 TransportConfig.builder(id, CLUSTER).peerUrls(List.of(own)).build();
         RaftTransport transport = transports.create(
-                config, callback, dashboard.map(shown -> shown.metrics(id)).orElse(TransportMetrics.NONE), own.getPort());
+                config,
+                callback,
+                dashboard.map(shown -> shown.metrics(id)).orElse(TransportMetrics.NONE),
+                own.getPort());
         dashboard.ifPresent(shown -> shown.show(id, transport));
         return new TransportLink(transport, others, message -> dashboard.ifPresent(shown -> shown.sent(message)));
     }

@@ -82,10 +82,14 @@ class DemoTest {
             members++;
         }
         assertThat(members).isEqualTo(3);
-        Matcher dashboard = Pattern.compile("dashboard of all members at (\\S+)").matcher(text());
+        Matcher dashboard =
+                Pattern.compile("dashboard of all members at (\\S+)").matcher(text());
         assertThat(dashboard.find()).isTrue();
         assertThat(HttpClient.newHttpClient()
-                        .send(HttpRequest.newBuilder(URI.create(dashboard.group(1))).build(), BodyHandlers.ofString())
+                        .send(
+                                HttpRequest.newBuilder(URI.create(dashboard.group(1)))
+                                        .build(),
+                                BodyHandlers.ofString())
                         .body())
                 .contains("<title>rafthttp</title>");
 
