@@ -205,7 +205,7 @@ class RelayApiTest {
             assertThat(ids(json(ask("GET", "/v1/members", "")).getAsJsonArray("members")))
                     .containsExactly("a", "b");
             JsonObject proxy = json(ask("GET", "/v1/status", ""))
-                    .getAsJsonArray("standIns")
+                    .getAsJsonArray("proxies")
                     .get(1)
                     .getAsJsonObject();
             assertThat(proxy.get("member").getAsString()).isEqualTo("b");

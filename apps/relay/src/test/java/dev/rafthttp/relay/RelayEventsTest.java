@@ -142,7 +142,7 @@ class RelayEventsTest {
 
         assertThat(events.await("dial-failed", "\"member\":\"b\"", "\"lane\":\"message\""))
                 .contains(
-                        "\"nextHop\":\"target\",\"standIn\":\"a\"",
+                        "\"nextHop\":\"target\",\"proxy\":\"a\"",
                         "\"dials\":1,\"total\":1",
                         targets.get(Relays.B).toString());
         assertThat(events.await("request-refused", "\"frontend\":\"b\"", "\"request\":\"stream\""))
@@ -159,7 +159,7 @@ class RelayEventsTest {
         String begin = ids(events(""));
 
         assertThat(events(begin + "-0-0").await("dial-failed", "\"member\":\"b\"", "\"lane\":\"msgapp\""))
-                .contains("\"nextHop\":\"uplink\",\"standIn\":\"a\"", uplink.toString());
+                .contains("\"nextHop\":\"uplink\",\"proxy\":\"a\"", uplink.toString());
     }
 
     private static String ids(EventReader events) throws Exception {

@@ -191,7 +191,7 @@ class RelayTlsTest {
                 .body();
         JsonObject proxy = JsonParser.parseString(status)
                 .getAsJsonObject()
-                .getAsJsonArray("standIns")
+                .getAsJsonArray("proxies")
                 .get(1)
                 .getAsJsonObject();
         return proxy.getAsJsonArray("peers")

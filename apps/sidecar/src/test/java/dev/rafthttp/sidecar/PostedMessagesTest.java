@@ -197,7 +197,7 @@ class PostedMessagesTest extends SidecarFixture {
                 .putInt(message.length)
                 .put(message)
                 .array();
-        try (LogLines log = LogLines.named("dev.rafthttp.sidecar")) {
+        try (LogLines log = LogLines.named("dev.rafthttp.admin.http")) {
             HttpResponse<String> response = post(u32);
 
             assertThat(response.statusCode()).isEqualTo(400);

@@ -68,8 +68,8 @@ function ofRelay(status) {
     form: "relay",
     self: null,
     names: new Map(status.members.map((member) => [member.id, member.name])),
-    links: status.standIns.flatMap((standIn) =>
-      standIn.peers.map((peer) => link(standIn.member, peer, traffic.get(`${standIn.member}-${peer.id}`) ?? nothing)),
+    links: status.proxies.flatMap((proxy) =>
+      proxy.peers.map((peer) => link(proxy.member, peer, traffic.get(`${proxy.member}-${peer.id}`) ?? nothing)),
     ),
   };
 }
@@ -86,7 +86,7 @@ function ofProcess(status) {
 
 /** The cluster of a status document: its members and links, each with a state in one word. */
 export function clusterOf(status) {
-  const cluster = status.standIns ? ofRelay(status) : status.transports ? ofProcess(status) : ofSidecar(status);
+  const cluster = status.proxies ? ofRelay(status) : status.transports ? ofProcess(status) : ofSidecar(status);
   const reached = new Set(cluster.links.filter((each) => each.activeSince).map((each) => each.to));
   cluster.nameOf = (id) => cluster.names.get(id) || id;
   // Shorter IDs cannot be told from words and numbers.
