@@ -72,11 +72,11 @@ func (c *Client[M]) send(ctx context.Context, connected func()) error {
 	}()
 	c.queue.Store(queue)
 	connected()
-	answer, err := c.api.do(whenEnded(ctx, queue.close), http.MethodPost, messagesPath, queue)
+	response, err := c.api.do(whenEnded(ctx, queue.close), http.MethodPost, messagesPath, queue)
 	if err != nil {
 		return err
 	}
-	answer.Body.Close()
+	response.Body.Close()
 	return errors.New("the sidecar ended the request")
 }
 
@@ -111,7 +111,7 @@ func closedQueue() *queue {
 	return q
 }
 
-// offer adds a frame if there is room. A large one has room if no other waits.
+// offer adds a frame if there is capacity. A large one is accepted if no other waits.
 func (q *queue) offer(frame frame) bool {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()

@@ -1,4 +1,4 @@
-//! Databases that are too large for a message.
+//! Snapshot data that is too large for a message.
 
 use std::error::Error as AnyError;
 use std::future::Future;
@@ -16,7 +16,7 @@ use raft::SnapshotStatus;
 use raft::eraftpb::Message;
 use tokio::sync::{mpsc, oneshot};
 
-use crate::inbox::Way;
+use crate::inbox::SnapshotMode;
 use crate::links::Links;
 use crate::outbox::{CHUNK_BYTES, Letter};
 use crate::{Client, Error};
@@ -29,37 +29,37 @@ const CHUNKS: usize = 4;
 type Chunk = io::Result<Bytes>;
 
 impl Client {
-    /// Sends a MsgSnapshot with a database that is too large for a message.
+    /// Sends a MsgSnapshot with data that is too large for a message.
     ///
-    /// It returns when the sidecar has read the whole database, which it does as fast as the peer takes it. Whatever happens, the
+    /// It returns when the sidecar has read the whole snapshot data, which it does as fast as the peer takes it. Whatever happens, the
     /// node gets exactly one report of how the snapshot has ended. Do not call it on the node's thread, nor on one that runs
     /// asynchronous tasks.
-    pub fn send_snapshot(&self, message: &Message, mut database: impl Read) -> Result<(), Error> {
+    pub fn send_snapshot(&self, message: &Message, mut data: impl Read) -> Result<(), Error> {
         let letter = Letter::to(message);
         if !letter.is_snapshot {
             return Err(io::Error::other("the message is no MsgSnapshot").into());
         }
-        self.links.inbox.snapshot_began(letter.to, Way::WithDatabase);
+        self.links.inbox.snapshot_began(letter.to, SnapshotMode::WithData);
         let (chunks, body) = mpsc::channel(CHUNKS);
-        let answer =
+        let response =
             self.spawn(
                 |links| async move { links.api.request(Method::POST, SNAPSHOTS, &[], Posted(body)).await.map(drop) },
             );
-        let written = write(message, &mut database, &chunks);
+        let written = write(message, &mut data, &chunks);
         drop(chunks);
-        let answer = wait(answer);
+        let response = wait(response);
         // If the peer has not taken it, that is an event too.
-        if !matches!(answer, Ok(()) | Err(Error::Refused { status: 502, .. })) {
+        if !matches!(response, Ok(()) | Err(Error::Refused { status: 502, .. })) {
             self.links.inbox.snapshot_ended(letter.to, SnapshotStatus::Failure);
         }
         written?;
-        answer
+        response
     }
 
-    /// Gives `take` the database that came with a MsgSnapshot, and then deletes it from the sidecar.
+    /// Gives `take` the snapshot data that came with a MsgSnapshot, and then deletes it from the sidecar.
     ///
-    /// Call it once for each MsgSnapshot that came with a database. `term` and `index` are those of the snapshot's metadata. If
-    /// `take` fails, the database stays, and can be received again. Do not call it on a thread that runs asynchronous tasks.
+    /// Call it once for each MsgSnapshot that came with snapshot data. `term` and `index` are those of the snapshot's metadata. If
+    /// `take` fails, the snapshot data stays, and can be received again. Do not call it on a thread that runs asynchronous tasks.
     pub fn receive_snapshot<T>(
         &self,
         term: u64,
@@ -71,14 +71,14 @@ impl Client {
         let (begun, getting) = oneshot::channel();
         let from = path.clone();
         drop(self.spawn(|links| async move {
-            let answer = links.api.request(Method::GET, &from, &[], Empty::new()).await;
-            let mut answer = match answer {
-                Ok(answer) => answer,
+            let response = links.api.request(Method::GET, &from, &[], Empty::new()).await;
+            let mut response = match response {
+                Ok(response) => response,
                 Err(reason) => return begun.send(Err(reason)).map_err(drop),
             };
             begun.send(Ok(())).map_err(drop)?;
             loop {
-                let chunk = answer.piece().await.map(Option::unwrap_or_default).map_err(io::Error::other);
+                let chunk = response.piece().await.map(Option::unwrap_or_default).map_err(io::Error::other);
                 let is_last = !matches!(&chunk, Ok(bytes) if !bytes.is_empty());
                 chunks.send(chunk).await.map_err(drop)?;
                 if is_last {
@@ -97,19 +97,19 @@ impl Client {
     where
         F: Future<Output = T> + Send + 'static,
     {
-        let (answer, answered) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let task = task(self.links.clone());
-        self.runtime.spawn(async move { drop(answer.send(task.await)) });
-        answered
+        self.runtime.spawn(async move { drop(sender.send(task.await)) });
+        receiver
     }
 }
 
-fn wait<T>(answer: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
-    answer.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
+fn wait<T>(response: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
+    response.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
-/// Writes a frame with the message, and after it the database. If nobody reads any more, the response of the sidecar says why.
-fn write(message: &Message, database: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
+/// Writes a frame with the message, and after it the snapshot data. If nobody reads any more, the response of the sidecar says why.
+fn write(message: &Message, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
     let message = message.write_to_bytes().map_err(io::Error::other)?;
     let mut frame = Vec::with_capacity(size_of::<u64>() + message.len());
     frame.put_u64(message.len() as u64);
@@ -117,7 +117,7 @@ fn write(message: &Message, database: &mut impl Read, chunks: &mpsc::Sender<Chun
     let mut chunk = Bytes::from(frame);
     while chunks.blocking_send(Ok(chunk.clone())).is_ok() && !chunk.is_empty() {
         let mut read = Vec::with_capacity(CHUNK_BYTES);
-        database.take(CHUNK_BYTES as u64).read_to_end(&mut read)?;
+        data.take(CHUNK_BYTES as u64).read_to_end(&mut read)?;
         chunk = read.into();
     }
     Ok(())
@@ -134,7 +134,7 @@ impl Body for Posted {
         Poll::Ready(match ready!(self.0.poll_recv(context)) {
             Some(Ok(chunk)) if chunk.is_empty() => None,
             Some(chunk) => Some(chunk.map(Frame::data).map_err(Into::into)),
-            None => Some(Err("the database was not read to its end".into())),
+            None => Some(Err("the snapshot data was not read to its end".into())),
         })
     }
 }

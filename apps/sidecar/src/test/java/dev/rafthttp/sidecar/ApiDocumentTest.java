@@ -104,36 +104,39 @@ class ApiDocumentTest extends SidecarFixture {
         if (headers.length > 0) {
             request.headers(headers);
         }
-        HttpResponse<InputStream> reply = http.send(request.build(), BodyHandlers.ofInputStream());
-        running.add(0, reply.body());
-        String at = operation + " → " + reply.statusCode();
+        HttpResponse<InputStream> httpResponse = http.send(request.build(), BodyHandlers.ofInputStream());
+        running.add(0, httpResponse.body());
+        String at = operation + " → " + httpResponse.statusCode();
         JsonNode responses = document.at("/paths/"
                 + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method + "/responses");
-        assertThat(responses.has(String.valueOf(reply.statusCode()))).as(at).isTrue();
-        JsonNode response = resolved(responses.get(String.valueOf(reply.statusCode())));
+        assertThat(responses.has(String.valueOf(httpResponse.statusCode())))
+                .as(at)
+                .isTrue();
+        JsonNode response = resolved(responses.get(String.valueOf(httpResponse.statusCode())));
         response.path("headers")
                 .properties()
-                .forEach(header -> assertThat(reply.headers().firstValue(header.getKey()))
+                .forEach(header -> assertThat(httpResponse.headers().firstValue(header.getKey()))
                         .as(at + " " + header.getKey())
                         .isPresent());
         if (method.equals("head")) {
             assertThat(response.has("content")).as(at).isFalse();
-            assertThat(reply.body().read()).as(at).isEqualTo(-1);
-            return reply.statusCode();
+            assertThat(httpResponse.body().read()).as(at).isEqualTo(-1);
+            return httpResponse.statusCode();
         }
-        String given = reply.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
+        String given =
+                httpResponse.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
         if (!response.has("content")) {
             assertThat(given).as(at).isEmpty();
-            return reply.statusCode();
+            return httpResponse.statusCode();
         }
         assertThat(response.get("content").has(given)).as(at + " " + given).isTrue();
         if (given.equals("application/json")) {
-            JsonNode json = mapper.readTree(whole(reply.body()));
+            JsonNode json = mapper.readTree(whole(httpResponse.body()));
             assertThat(schema(response.get("content").get(given).get("schema")).validate(json))
                     .as(at + " " + json)
                     .isEmpty();
         }
-        return reply.statusCode();
+        return httpResponse.statusCode();
     }
 
     /** To the end, or to the end of the line that is an object, where the response goes on. */
@@ -319,27 +322,30 @@ class ApiDocumentTest extends SidecarFixture {
         // What a peer would have left here.
         Files.write(
                 folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
-        String database = "/v1/snapshots/{term}-{index}";
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
+        String snapshotData = "/v1/snapshots/{term}-{index}";
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
                 .isEqualTo(206);
-        assertThat(exercise("head " + database, "/v1/snapshots/1-9")).isEqualTo(200);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
+        assertThat(exercise("head " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
+        assertThat(exercise(
+                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9,20-29"))
                 .isEqualTo(200);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
                 .isEqualTo(416);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "If-None-Match", "*"))
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-None-Match", "*"))
                 .isEqualTo(304);
         String past = "Sun, 06 Nov 1994 08:49:37 GMT";
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
+        assertThat(exercise(
+                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
                 .isEqualTo(412);
         String future = "Thu, 06 Nov 2098 08:49:37 GMT";
-        assertThat(exercise("get " + database, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
+        assertThat(exercise(
+                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
                 .isEqualTo(304);
-        assertThat(exercise("get " + database, "/v1/snapshots/1-8")).isEqualTo(404);
-        assertThat(exercise("get " + database, "/v1/snapshots/1")).isEqualTo(400);
-        assertThat(exercise("delete " + database, "/v1/snapshots/1-9")).isEqualTo(204);
-        assertThat(exercise("delete " + database, "/v1/snapshots/1-9")).isEqualTo(404);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-8")).isEqualTo(404);
+        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1")).isEqualTo(400);
+        assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(204);
+        assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(404);
     }
 
     @Test

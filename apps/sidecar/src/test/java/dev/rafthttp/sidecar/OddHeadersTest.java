@@ -10,13 +10,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A header that cannot be read is an error of the client, at both sides of a sidecar. */
+/** A header that cannot be read is a client error, at both sides of a sidecar. */
 class OddHeadersTest extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {
         a();
-        Path database = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
-        Files.write(database, new byte[100]);
+        Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
+        Files.write(snapshotData, new byte[100]);
     }
 
     @ParameterizedTest

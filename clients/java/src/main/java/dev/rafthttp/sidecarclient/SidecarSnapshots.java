@@ -19,7 +19,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and reads snapshots with databases, at {@code /v1/snapshots}. Keeps a list of those whose end is not known yet.
+ * Sends and reads snapshots with data, at {@code /v1/snapshots}. Keeps a list of those whose end is not known yet.
  * Thread-safe.
  */
 final class SidecarSnapshots {
@@ -29,7 +29,7 @@ final class SidecarSnapshots {
     private final SidecarHttp http;
 
     /** Snapshots that were posted and have not ended. */
-    private final Collection<Posted> underWay = new ConcurrentLinkedQueue<>();
+    private final Collection<Posted> inFlight = new ConcurrentLinkedQueue<>();
 
     /**
      * A snapshot that was posted.
@@ -49,23 +49,23 @@ final class SidecarSnapshots {
     }
 
     /** As {@link SidecarClient#sendSnapshot}. */
-    void send(Message message, InputStream database) throws IOException, InterruptedException {
+    void send(Message message, InputStream snapshotData) throws IOException, InterruptedException {
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
         Posted posted = Posted.of(message);
-        underWay.add(posted);
+        inFlight.add(posted);
         boolean isToBeTold = false;
-        try (database;
+        try (snapshotData;
                 SidecarPost post = new SidecarPost(http, PATH, () -> {})) {
             post.open();
-            if (write(message, post) && write(database, post)) {
+            if (write(message, post) && write(snapshotData, post)) {
                 post.end();
             } else {
                 // Either there is a response, or none will come.
                 post.hangUp();
             }
-            SidecarPost.Answer response = post.reply();
+            SidecarPost.Outcome response = post.outcome();
             isToBeTold =
                     response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
             if (response.status() != HttpStatus.ACCEPTED_202) {
@@ -73,7 +73,7 @@ final class SidecarSnapshots {
             }
         } finally {
             if (!isToBeTold) {
-                underWay.remove(posted);
+                inFlight.remove(posted);
             }
         }
     }
@@ -91,9 +91,9 @@ final class SidecarSnapshots {
     }
 
     /** False if the post has ended. */
-    private static boolean write(InputStream database, SidecarPost post) throws IOException {
+    private static boolean write(InputStream snapshotData, SidecarPost post) throws IOException {
         byte[] bytes = new byte[READ_BYTES];
-        for (int read = database.read(bytes); read >= 0; read = database.read(bytes)) {
+        for (int read = snapshotData.read(bytes); read >= 0; read = snapshotData.read(bytes)) {
             if (!write(ByteBuffer.wrap(bytes, 0, read), post)) {
                 return false;
             }
@@ -136,12 +136,12 @@ final class SidecarSnapshots {
 
     /** To be called when the sidecar has reported the end of a snapshot. */
     void ended(String id) {
-        underWay.stream().filter(each -> each.id().equals(id)).findFirst().ifPresent(underWay::remove);
+        inFlight.stream().filter(each -> each.id().equals(id)).findFirst().ifPresent(inFlight::remove);
     }
 
     /** Takes the snapshots whose end the sidecar will not report, because it was restarted. Returns their peers. */
     List<MemberId> takeLost() {
-        List<Posted> lost = List.copyOf(underWay);
-        return lost.stream().filter(underWay::remove).map(Posted::peer).toList();
+        List<Posted> lost = List.copyOf(inFlight);
+        return lost.stream().filter(inFlight::remove).map(Posted::peer).toList();
     }
 }

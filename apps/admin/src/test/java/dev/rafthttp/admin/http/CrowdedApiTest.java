@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An API with more clients than it has room for. */
+/** An API with more clients than it has capacity for. */
 class CrowdedApiTest {
     private static final int CONNECTIONS = 16;
     private static final int READERS = 2;
@@ -33,7 +33,7 @@ class CrowdedApiTest {
     private final List<Socket> crowd = new ArrayList<>();
     private ApiServer server;
 
-    /** Answers {@code /last} with a head, and never ends that answer. */
+    /** Answers {@code /last} with headers, and never ends that response. */
     private static final class Lasting extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {

@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.trace.TraceReader;
 import dev.rafthttp.codec.FrameDecoder;
 import dev.rafthttp.codec.FrameLimits;
@@ -59,7 +59,7 @@ public final class DecodeCommand implements Callable<Integer> {
             paramLabel = "FORMAT",
             description =
                     "what the body is: msgappv2 or message, which are frame after frame, snapshot, which is a message and a"
-                            + " database, or trace, which record has written")
+                            + " snapshot data, or trace, which record has written")
     private @Nullable String stream;
 
     @Option(
@@ -80,7 +80,7 @@ public final class DecodeCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "the body without its HTTP head; - is standard input")
+            description = "the body without its HTTP headers; - is standard input")
     private @Nullable String capture;
 
     /** @param errors the errors found so far */

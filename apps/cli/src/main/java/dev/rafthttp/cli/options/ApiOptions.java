@@ -2,7 +2,6 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.cli.options.PeerTlsOptions.ProtocolOptions;
 import dev.rafthttp.runtime.TokenFile;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of an HTTP API: where it listens, and which token it requires. */
-public final class ApiOptions {
+public class ApiOptions {
     public static final String LISTEN_NODE = "--listen-node";
     static final String NODE_TOKEN_FILE = "--node-token-file";
 

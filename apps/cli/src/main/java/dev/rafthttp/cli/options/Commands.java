@@ -7,20 +7,21 @@ import dev.rafthttp.admin.config.Version;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
  * Runs {@code rafthttp COMMAND}, in the same way for every command: each option may also be set by an environment
- * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, all errors are
- * reported together, and the help lists the options under the same headings in the same order.
+ * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, and all validation
+ * errors are reported together.
  */
 public final class Commands {
     /** The end of each command's help. */
@@ -110,6 +111,7 @@ public final class Commands {
                         return help;
                     }
                     CommandSpec command = last(parsed).commandSpec();
+                    refuseRepeatedOptions(last(parsed));
                     check(command, file, errors);
                     settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
                     return new CommandLine.RunLast().execute(parsed);
@@ -148,8 +150,8 @@ public final class Commands {
                 .footerHeading("%n")
                 .footer(FOOTER)
                 .exitCodeListHeading(EXIT_HEADING)
-                .sectionMap()
-                .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, Section::render);
+                .optionListHeading("%nOptions:%n")
+                .sortOptions(false);
     }
 
     /** Adds to the errors whatever the command line and the file contain that is not an option of the command. */
@@ -158,6 +160,18 @@ public final class Commands {
                 .getUnmatchedArguments()
                 .forEach(given -> errors.unknown(given, "one of the options that --help lists"));
         file.check(command.options().stream().map(Settings::key).collect(Collectors.toSet()), errors);
+    }
+
+    /** For an option in a group, picocli would begin the group anew, and silently lose its other options. */
+    private static void refuseRepeatedOptions(ParseResult parsed) {
+        Set<String> seen = new HashSet<>();
+        for (OptionSpec option : parsed.matchedOptions()) {
+            if (!option.isMultiValue() && !seen.add(option.longestName())) {
+                throw new CommandLine.ParameterException(
+                        parsed.commandSpec().commandLine(),
+                        "option '" + option.longestName() + "' should be specified only once");
+            }
+        }
     }
 
     private static ParseResult last(ParseResult parsed) {

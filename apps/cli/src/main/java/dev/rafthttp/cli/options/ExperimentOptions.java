@@ -2,12 +2,11 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options for experiments with a cluster, which sidecar and relay share. */
-public final class ExperimentOptions {
+public class ExperimentOptions {
     @Option(
             names = Experiment.CHECK_SAFETY,
             paramLabel = "true|false",
@@ -27,7 +26,7 @@ public final class ExperimentOptions {
     /** Reads the options. Wrong ones are added to the errors. */
     public Experiment check(ValidationErrors errors) {
         return new Experiment(
-                Values.truth(Experiment.CHECK_SAFETY, checkSafety, errors).orElse(false),
-                Values.truth(Experiment.ENABLE_FAULTS, enableFaults, errors).orElse(false));
+                Values.bool(Experiment.CHECK_SAFETY, checkSafety, errors).orElse(false),
+                Values.bool(Experiment.ENABLE_FAULTS, enableFaults, errors).orElse(false));
     }
 }

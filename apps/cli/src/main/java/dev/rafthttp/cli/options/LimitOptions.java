@@ -4,7 +4,6 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +15,7 @@ import picocli.CommandLine.Option;
 /**
  * The options that limit what messages and senders may use. A limit of memory that is not given is a share of the heap.
  */
-public final class LimitOptions {
+public class LimitOptions {
     public static final String MAX_MESSAGE_BYTES = "--max-message-bytes";
     public static final String MAX_POST_BYTES = "--max-post-bytes";
     public static final String MAX_QUEUE_BYTES = "--max-queue-bytes";
@@ -89,8 +88,8 @@ public final class LimitOptions {
     @Option(
             names = REQUEST_HEADER_TIMEOUT,
             paramLabel = "TIME",
-            description = "how long the head of a peer's request may take (default 10s)")
-    public @Nullable String headTimeout;
+            description = "how long the headers of a peer's request may take (default 10s)")
+    public @Nullable String headerTimeout;
 
     @Option(
             names = MIN_BODY_RATE,
@@ -140,7 +139,7 @@ public final class LimitOptions {
     /**
      * Reads a size in bytes, or with a unit.
      *
-     * @param otherwise if the option is not given, or is an error
+     * @param otherwise if the option is not given, or is invalid
      */
     public static long size(String option, @Nullable String text, long otherwise, ValidationErrors errors) {
         return size(option, text, otherwise, Long.MAX_VALUE, errors);
@@ -211,7 +210,7 @@ public final class LimitOptions {
     private AccessLimits access(ValidationErrors errors) {
         AccessLimits usual = AccessLimits.OF_JVM;
         Duration headTime =
-                Values.duration(REQUEST_HEADER_TIMEOUT, headTimeout, errors).orElse(usual.headTime());
+                Values.duration(REQUEST_HEADER_TIMEOUT, headerTimeout, errors).orElse(usual.headTime());
         return new AccessLimits(
                 Values.number(
                         MAX_CONNECTIONS,

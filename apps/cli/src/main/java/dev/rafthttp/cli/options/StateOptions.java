@@ -2,14 +2,13 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The option for the folder in which a command keeps what was changed through its API. */
-public final class StateOptions {
+public class StateOptions {
     @Option(
             names = Folders.STATE_DIR,
             paramLabel = "DIR",

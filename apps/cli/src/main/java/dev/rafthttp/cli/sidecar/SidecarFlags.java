@@ -10,6 +10,7 @@ import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -25,86 +26,100 @@ public final class SidecarFlags {
     static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
     static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
 
-    @Mixin
-    final MemberOptions member = new MemberOptions();
+    @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
+    Member member = new Member();
 
-    @Mixin
-    final PeerTlsOptions tls = new PeerTlsOptions();
+    @ArgGroup(validate = false, order = 2, heading = "%nPeers:%n")
+    Peering peering = new Peering();
 
-    @Mixin
-    final ApiOptions api = new ApiOptions();
+    @ArgGroup(validate = false, order = 3, heading = "%nTLS with peers:%n")
+    PeerTlsOptions tls = new PeerTlsOptions();
 
-    @Mixin
-    final StateOptions state = new StateOptions();
+    @ArgGroup(validate = false, order = 4, heading = "%nNode side:%n")
+    Api api = new Api();
+
+    @ArgGroup(validate = false, order = 5, heading = "%nFolders:%n")
+    State state = new State();
+
+    @ArgGroup(validate = false, order = 6, heading = "%nLimits:%n")
+    Limits limits = new Limits();
+
+    @ArgGroup(validate = false, order = 7, heading = "%nExperiments:%n")
+    ExperimentOptions experiment = new ExperimentOptions();
 
     @Mixin
     final ShutdownOptions shutdown = new ShutdownOptions();
 
-    @Mixin
-    final LimitOptions limits = new LimitOptions();
+    static final class Member extends MemberOptions {
+        @Option(
+                names = MEMBER_ID,
+                paramLabel = "HEX",
+                description = "this member, instead of --name and --initial-cluster; with --cluster-id and --peer")
+        @Nullable String memberId;
 
-    @Mixin
-    final ExperimentOptions experiment = new ExperimentOptions();
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster, with --member-id")
+        @Nullable String clusterId;
 
-    @Option(
-            names = MEMBER_ID,
-            paramLabel = "HEX",
-            description = "this member, instead of --name and --initial-cluster; with --cluster-id and --peer")
-    @Nullable String memberId;
+        @Option(
+                names = PEER,
+                paramLabel = "HEX=URL,…",
+                description = "with --member-id, a member and where it listens; once for each")
+        @Nullable List<String> peers;
+    }
 
-    @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster, with --member-id")
-    @Nullable String clusterId;
+    static final class Peering {
+        @Option(
+                names = LISTEN_PEER_URLS,
+                paramLabel = "URL,…",
+                description = "where peers reach this member (default: this member's own URLs)")
+        @Nullable String listenPeerUrls;
 
-    @Option(
-            names = PEER,
-            paramLabel = "HEX=URL,…",
-            description = "with --member-id, a member and where it listens; once for each")
-    @Nullable List<String> peers;
+        @Option(
+                names = PEER_DIALECT,
+                paramLabel = "DIALECT",
+                defaultValue = "push",
+                description = "push if the peers are other sidecars, etcd if they are etcd members (default push)")
+        String peerDialect = "";
 
-    @Option(
-            names = PEER_DIALECT,
-            paramLabel = "DIALECT",
-            defaultValue = "push",
-            description = "push if the peers are other sidecars, etcd if they are etcd members (default push)")
-    String peerDialect = "";
+        @Option(
+                names = SERVER_VERSION,
+                paramLabel = "VERSION",
+                defaultValue = "3.6.0",
+                description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
+        String serverVersion = "";
+    }
 
-    @Option(
-            names = SERVER_VERSION,
-            paramLabel = "VERSION",
-            defaultValue = "3.6.0",
-            description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
-    String serverVersion = "";
+    static final class Api extends ApiOptions {
+        @Option(
+                names = CALLBACK_URL,
+                paramLabel = "URL",
+                description = "where to post received messages (default: nowhere, the node reads GET /v1/messages)")
+        @Nullable String callbackUrl;
 
-    @Option(
-            names = LISTEN_PEER_URLS,
-            paramLabel = "URL,…",
-            description = "where peers reach this member (default: this member's own URLs)")
-    @Nullable String listenPeerUrls;
+        @Option(
+                names = NODE_TRUSTED_CA_FILE,
+                paramLabel = "FILE",
+                description = "the CA that must have issued the node's certificate, if " + CALLBACK_URL
+                        + " is https, PEM (default: the CAs that Java trusts)")
+        @Nullable String nodeTrustedCaFile;
+    }
 
-    @Option(
-            names = CALLBACK_URL,
-            paramLabel = "URL",
-            description = "where to post received messages (default: nowhere, the node reads GET /v1/messages)")
-    @Nullable String callbackUrl;
+    static final class State extends StateOptions {
+        @Option(
+                names = Folders.SNAPSHOT_DIR,
+                paramLabel = "DIR",
+                description =
+                        "where received snapshot data is kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
+        @Nullable String snapshotDir;
+    }
 
-    @Option(
-            names = NODE_TRUSTED_CA_FILE,
-            paramLabel = "FILE",
-            description = "the CA that must have issued the node's certificate, if " + CALLBACK_URL
-                    + " is https, PEM (default: the CAs that Java trusts)")
-    @Nullable String nodeTrustedCaFile;
-
-    @Option(
-            names = Folders.SNAPSHOT_DIR,
-            paramLabel = "DIR",
-            description =
-                    "where received databases are kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
-    @Nullable String snapshotDir;
-
-    @Option(
-            names = MAX_SNAPSHOT_DIR_BYTES,
-            paramLabel = "SIZE",
-            description = "what received databases may take there together (default: all of the disk but a twentieth,"
-                    + " or but 1GiB of a large one)")
-    @Nullable String maxSnapshotDirBytes;
+    static final class Limits extends LimitOptions {
+        @Option(
+                names = MAX_SNAPSHOT_DIR_BYTES,
+                paramLabel = "SIZE",
+                description =
+                        "the most that received snapshot data may take there (default: all of the disk but a twentieth,"
+                                + " or but 1GiB of a large one)")
+        @Nullable String maxSnapshotDirBytes;
+    }
 }

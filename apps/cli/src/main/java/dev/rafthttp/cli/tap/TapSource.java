@@ -2,7 +2,7 @@ package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.Values;
+import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.TrustedCa;
@@ -42,7 +42,7 @@ public final class TapSource {
         return new TapClient(url.orElseThrow(), token, trusted, json);
     }
 
-    /** Reads the URL of a sidecar or relay; empty if it is an error. */
+    /** Reads the URL of a sidecar or relay; empty if it is invalid. */
     public static Optional<URI> address(String option, @Nullable String text, ValidationErrors errors) {
         String expected = HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX;
         return Values.parse(option, text, TapSource::address, expected, errors);

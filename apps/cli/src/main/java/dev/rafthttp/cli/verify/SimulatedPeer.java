@@ -67,7 +67,7 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
             transport.start();
         } catch (UncheckedIOException e) {
             throw new CannotRunException(
-                    "peer " + id + " is played by this command, and must have a free URL of this machine: "
+                    "peer " + id + " is simulated by this command, and must have a free URL of this machine: "
                             + e.getMessage(),
                     e);
         }
@@ -101,8 +101,8 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
         return script.take(this, message);
     }
 
-    private CompletionStage<Void> receive(Message snapshot, InputStream database) throws IOException {
-        database.transferTo(OutputStream.nullOutputStream());
+    private CompletionStage<Void> receive(Message snapshot, InputStream snapshotData) throws IOException {
+        snapshotData.transferTo(OutputStream.nullOutputStream());
         return process(snapshot);
     }
 
@@ -127,6 +127,6 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
 
     @Override
     public String toString() {
-        return "played peer " + id;
+        return "simulated peer " + id;
     }
 }

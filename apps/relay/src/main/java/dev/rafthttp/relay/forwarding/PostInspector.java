@@ -78,7 +78,7 @@ public final class PostInspector {
 
     /**
      * @param removed whether a member has been removed from the cluster
-     * @param limits for posts, the heads of snapshots, and senders
+     * @param limits for posts, the headers of snapshots, and senders
      * @param received the memory for everything that all member proxies receive. One sender may take half of it
      * @param faults made on purpose
      */
@@ -105,7 +105,7 @@ public final class PostInspector {
         this.received = received;
     }
 
-    /** Decides about a post by its head. A snapshot that is not refused has a slot until its request ends. */
+    /** Decides about a post by its headers. A snapshot that is not refused has a slot until its request ends. */
     Optional<Refused> admit(Request request, boolean isSnapshot) {
         Optional<String> encoding = BodyType.encoding(request);
         if (encoding.isPresent()) {
@@ -117,7 +117,7 @@ public final class PostInspector {
         if (!isSnapshot) {
             return Optional.empty();
         }
-        // The member gets the head of a snapshot before the relay has read its message.
+        // The member gets the HTTP headers of a snapshot before the relay has read its message.
         Optional<MemberId> peer = named(request).filter(this::isPeer);
         if (peer.isEmpty()) {
             return Optional.of(new Refused(
@@ -173,7 +173,7 @@ public final class PostInspector {
                             refusal = inspect(request, body, charge, false);
                         } catch (OutOfMemoryError | NoRoomException e) {
                             // Decoding failed. Nothing has been counted or passed on.
-                            noRoom(e);
+                            memoryLimitExceeded(e);
                             return;
                         }
                         if (request.getAttribute(TAKEN) != null) {
@@ -194,9 +194,9 @@ public final class PostInspector {
                     }
 
                     @Override
-                    public void noRoom(Throwable cause) {
+                    public void memoryLimitExceeded(Throwable cause) {
                         charge.close();
-                        PostInspector.this.noRoom(request, response, callback, cause);
+                        PostInspector.this.memoryLimitExceeded(request, response, callback, cause);
                     }
 
                     @Override
@@ -242,7 +242,7 @@ public final class PostInspector {
                 .acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "refused a request from {} at {} to the member proxy of member {} with \"{}\": {}; {} more since the last such line",
+                    "refused a request from {} at {} to the proxy of member {} with \"{}\": {}; {} more since the last such line",
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
                     proxied,
@@ -252,14 +252,14 @@ public final class PostInspector {
         }
     }
 
-    private void noRoom(Request request, Response response, Callback callback, Throwable cause) {
+    private void memoryLimitExceeded(Request request, Response response, Callback callback, Throwable cause) {
         if (Failures.isByError(cause)) {
             traffic.exchangeFailed();
         }
         long suppressed = shortages.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "no room in the heap of {} bytes for a post to the member proxy of member {}: {}; {} more since the"
+                    "memory limit exceeded in the heap of {} bytes for a post to the proxy of member {}: {}; {} more since the"
                             + " last such line",
                     Runtime.getRuntime().maxMemory(),
                     proxied,
@@ -296,20 +296,20 @@ public final class PostInspector {
                         maxMessageBytes,
                         charge,
                         new BodyPace(access, System::nanoTime),
-                        head -> passes(request, head, charge),
+                        header -> passes(request, header, charge),
                         refused -> notInspected(request, refused)),
                 request.getHeaders().get(HttpHeader.CONTENT_TYPE));
     }
 
     /** Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no response. */
-    private boolean passes(Request request, ByteString head, MemoryBudget.Charge charge) {
-        Refusal refusal = inspect(request, head, charge, true);
+    private boolean passes(Request request, ByteString header, MemoryBudget.Charge charge) {
+        Refusal refusal = inspect(request, header, charge, true);
         if (refusal != null) {
             request.setAttribute(
                     REFUSAL,
                     new Refused(
                             refusal == Refusal.POST_NO_MESSAGE ? Refusal.SNAPSHOT_NO_MESSAGE : refusal,
-                            "a snapshot's message of " + head.size() + " bytes"));
+                            "a snapshot's message of " + header.size() + " bytes"));
         }
         return refusal == null && request.getAttribute(TAKEN) == null;
     }
@@ -325,7 +325,7 @@ public final class PostInspector {
      *
      * @return false if the request failed for another reason
      */
-    boolean answerRefused(Request request, Response response, Callback callback) {
+    boolean respondIfRefused(Request request, Response response, Callback callback) {
         if (!(request.getAttribute(REFUSAL) instanceof Refused refused)) {
             return false;
         }
@@ -419,7 +419,7 @@ public final class PostInspector {
         long suppressed = undecodables.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "a post from {} at {} to the member proxy of member {} has {}; {} more since the last such line",
+                    "a post from {} at {} to the proxy of member {} has {}; {} more since the last such line",
                     LogText.quoted(request.getHeaders().get(Protocol.SERVER_FROM)),
                     Request.getRemoteAddr(request),
                     proxied,
@@ -438,8 +438,8 @@ public final class PostInspector {
     }
 
     /**
-     * The next hop begins to answer, so it has the body. The body's room is free before the sender gets the response: a sender that
-     * posts one message after the other never finds the room taken by itself.
+     * The next hop begins to answer, so it has the body. The body's memory is free before the sender gets the response: a sender that
+     * posts one message after the other never finds the memory taken by itself.
      */
     void answering(Request request) {
         if (request.getAttribute(CHARGE) instanceof MemoryBudget.Charge charge) {

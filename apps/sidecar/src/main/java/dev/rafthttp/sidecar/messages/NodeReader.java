@@ -51,11 +51,11 @@ final class NodeReader implements Callback {
     private final Executor executor;
     private final Runnable drainTask = () -> drain(Integer.MAX_VALUE);
 
-    /** The token. It is taken at first, until the head of the response has been written. */
+    /** The token. It is taken at first, until the headers of the response have been written. */
     private final AtomicBoolean draining = new AtomicBoolean(true);
 
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final AtomicReference<Write> write = new AtomicReference<>(Write.UNDER_WAY);
+    private final AtomicReference<Write> write = new AtomicReference<>(Write.IN_FLIGHT);
     private volatile long lastWriteNanos;
 
     // Belong to the owner of the token.
@@ -66,7 +66,7 @@ final class NodeReader implements Callback {
     private enum Write {
         NONE,
         STARTED,
-        UNDER_WAY,
+        IN_FLIGHT,
         COMPLETED
     }
 
@@ -91,7 +91,7 @@ final class NodeReader implements Callback {
         this.lastWriteNanos = System.nanoTime();
     }
 
-    /** Sends the head of the response, and then the messages. */
+    /** Sends the headers of the response, and then the messages. */
     void open() {
         response.write(false, BufferUtil.EMPTY_BUFFER, this);
         watch.start();
@@ -121,7 +121,7 @@ final class NodeReader implements Callback {
      */
     void close() {
         if (closed.compareAndSet(false, true)) {
-            if (write.get() == Write.UNDER_WAY) {
+            if (write.get() == Write.IN_FLIGHT) {
                 connection.close();
             }
             signal();
@@ -185,7 +185,7 @@ final class NodeReader implements Callback {
     private boolean write(ByteBuffer piece) {
         write.set(Write.STARTED);
         response.write(false, piece, this);
-        if (!write.compareAndSet(Write.STARTED, Write.UNDER_WAY)) {
+        if (!write.compareAndSet(Write.STARTED, Write.IN_FLIGHT)) {
             return true;
         }
         if (closed.get()) {

@@ -11,7 +11,7 @@ use std::thread;
 use protobuf::Message as _;
 use raft::eraftpb::Message;
 
-pub(crate) struct Played {
+pub(crate) struct FakeSidecar {
     pub url: String,
     /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATABASE", "peers JSON", and "deleted PATH".
     pub told: Receiver<String>,
@@ -57,16 +57,18 @@ impl Connection for UnixStream {
     }
 }
 
-impl Played {
-    pub fn start() -> Played {
+impl FakeSidecar {
+    pub fn start() -> FakeSidecar {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        Played::serve(url, None, move || Box::new(listener.accept().unwrap().0))
+        FakeSidecar::serve(url, None, move || Box::new(listener.accept().unwrap().0))
     }
 
-    pub fn start_at_socket(path: &Path, token: &'static str) -> Played {
+    pub fn start_at_socket(path: &Path, token: &'static str) -> FakeSidecar {
         let listener = UnixListener::bind(path).unwrap();
-        Played::serve(format!("unix:{}", path.display()), Some(token), move || Box::new(listener.accept().unwrap().0))
+        FakeSidecar::serve(format!("unix:{}", path.display()), Some(token), move || {
+            Box::new(listener.accept().unwrap().0)
+        })
     }
 
     /// Its threads end with the process of the tests.
@@ -74,7 +76,7 @@ impl Played {
         url: String,
         token: Option<&'static str>,
         accept: impl Fn() -> Box<dyn Connection> + Send + 'static,
-    ) -> Played {
+    ) -> FakeSidecar {
         let ((tell, told), (events, sent_events), (messages, sent_messages)) = (channel(), channel(), channel());
         let script = Arc::new(Script {
             token,
@@ -85,14 +87,14 @@ impl Played {
             events: Mutex::new(sent_events),
             messages: Mutex::new(sent_messages),
         });
-        let played = Played { url, told, events, messages, script: script.clone() };
+        let fake = FakeSidecar { url, told, events, messages, script: script.clone() };
         thread::spawn(move || {
             loop {
                 let (connection, script) = (accept(), script.clone());
-                thread::spawn(move || script.answer(connection));
+                thread::spawn(move || script.serve(connection));
             }
         });
-        played
+        fake
     }
 
     /// Breaks the connection with the messages of the node.
@@ -108,7 +110,7 @@ impl Played {
 }
 
 impl Script {
-    fn answer(&self, connection: Box<dyn Connection>) {
+    fn serve(&self, connection: Box<dyn Connection>) {
         let mut request = BufReader::new(connection);
         let first = line(&mut request);
         let headers: Vec<String> =
@@ -139,8 +141,8 @@ impl Script {
             }
             "POST /v1/snapshots" => {
                 let message = body.message(&mut request).unwrap();
-                let database = String::from_utf8(body.rest(&mut request)).unwrap();
-                self.tell(format!("snapshot {message} {database}"));
+                let data = String::from_utf8(body.rest(&mut request)).unwrap();
+                self.tell(format!("snapshot {message} {data}"));
                 respond(&mut request, *self.snapshot.lock().unwrap(), b"");
             }
             "GET /v1/snapshots/7-1200" => respond(&mut request, *self.snapshot.lock().unwrap(), b"database"),
@@ -170,11 +172,11 @@ fn line(from: &mut impl BufRead) -> String {
     line.trim_end().to_string()
 }
 
-/// The body ends with the connection, unless the head has its length.
-fn respond(to: &mut BufReader<Box<dyn Connection>>, head: &str, body: &[u8]) {
-    let answer = [format!("HTTP/1.1 {head}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
+/// The body ends with the connection, unless the headers have its length.
+fn respond(to: &mut BufReader<Box<dyn Connection>>, header: &str, body: &[u8]) {
+    let response = [format!("HTTP/1.1 {header}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
     // The client may have gone.
-    drop(to.get_mut().write_all(&answer));
+    drop(to.get_mut().write_all(&response));
 }
 
 fn pass(texts: &Mutex<Receiver<Vec<u8>>>, to: &mut BufReader<Box<dyn Connection>>) {
@@ -195,11 +197,11 @@ impl Body {
         let mut taken = Vec::new();
         while taken.len() < length {
             if self.length == 0 {
-                let mut head = String::new();
-                if !self.is_chunked || from.read_line(&mut head).ok()? == 0 {
+                let mut header = String::new();
+                if !self.is_chunked || from.read_line(&mut header).ok()? == 0 {
                     return None;
                 }
-                self.length = usize::from_str_radix(head.trim_end(), 16).unwrap();
+                self.length = usize::from_str_radix(header.trim_end(), 16).unwrap();
                 if self.length == 0 {
                     self.is_chunked = false;
                     return None;

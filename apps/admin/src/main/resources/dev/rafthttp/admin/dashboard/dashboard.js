@@ -1,4 +1,4 @@
-// The page at "/": it shows the status, and asks for it again after each event and every second.
+// The dashboard at "/": it shows the status, and asks for it again after each event and every second.
 
 import { NoToken, document_, events, useToken } from "./api.js";
 import { Chart } from "./charts.js";
@@ -22,10 +22,10 @@ const snapshots = new Map();
 let cluster;
 let run;
 let seen = ALL_EVENTS;
-let lastAnswer;
+let lastResponse;
 let first;
 
-// What the page shows.
+// What the dashboard shows.
 
 function plural(number, one, many) {
   return number === 1 ? one : many.replace("#", count(number));
@@ -173,10 +173,10 @@ function showTable(table, columns, rows, keyOf) {
   if (table.dataset.titles !== titles.join()) {
     table.dataset.titles = titles.join();
     table.dataset.numbers = shown.filter((each) => each.isNumber).length;
-    const head = shown.map((each, i) =>
+    const headers = shown.map((each, i) =>
       element("th", { role: "columnheader", scope: "col", class: each.isNumber ? "number" : "" }, titles[i]),
     );
-    table.tHead.replaceChildren(element("tr", { role: "row" }, ...head));
+    table.tHead.replaceChildren(element("tr", { role: "row" }, ...headers));
     table.tBodies[0].replaceChildren();
   }
   const make = () =>
@@ -195,7 +195,7 @@ function showTable(table, columns, rows, keyOf) {
   children(table.tBodies[0], rows, keyOf, make, (row, item) => shown.forEach((each, i) => each.show(row.children[i], item)));
 }
 
-/** The link that the user chose or, before that, the first one that is not well, or else the busiest one. */
+/** The link that the user chose or, before that, the first one that is unhealthy, or else the busiest one. */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
   const most = (a, b) => (b.sent > a.sent ? b : a);
@@ -304,12 +304,12 @@ function live(state, word) {
 
 // How it stays current.
 
-/** Ends when the page is hidden, or has to begin anew. */
+/** Ends when the dashboard is hidden, or has to begin anew. */
 let watching;
 
 async function refresh() {
   const status = await document_("/v1/status");
-  lastAnswer = new Date();
+  lastResponse = new Date();
   if (status.run !== run) {
     run = status.run;
     history.clear();
@@ -440,7 +440,7 @@ for (;;) {
     if (e instanceof NoToken) {
       await askForToken(e.message);
     } else if (document.visibilityState === "visible") {
-      live("bad", lastAnswer ? `No answer since ${time(lastAnswer)}` : "No answer");
+      live("bad", lastResponse ? `No response since ${time(lastResponse)}` : "No response");
       await new Promise((again) => setTimeout(again, 1000));
     }
   }
