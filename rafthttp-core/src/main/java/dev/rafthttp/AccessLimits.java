@@ -59,7 +59,7 @@ public record AccessLimits(
             errors.add("connections per member " + connectionsPerMember + ": expected at least " + LEAST_PER_MEMBER);
         }
         if (headTime.isNegative() || headTime.isZero()) {
-            errors.add("head time " + headTime + ": expected more than 0");
+            errors.add("header timeout " + headTime + ": expected more than 0");
         }
         if (bodyBytesPerSecond < 0) {
             errors.add("body bytes per second " + bodyBytesPerSecond + ": expected at least 0");

@@ -73,7 +73,7 @@ final class StoringReceiver implements SnapshotReceiver {
         Sender before = senders.get(place);
         if (before != null && before.member != sender.member && Long.compareUnsigned(sender.term, before.term) <= 0) {
             throw new SnapshotStoreException(new IOException("member " + Long.toHexString(before.member)
-                    + " has sent the database of term " + Long.toUnsignedString(place.term) + " and index "
+                    + " has sent the snapshot of term " + Long.toUnsignedString(place.term) + " and index "
                     + Long.toUnsignedString(place.index) + " already"));
         }
         senders.put(place, sender);

@@ -19,7 +19,7 @@ class AccessLimitsTest {
         assertThatThrownBy(() -> new AccessLimits(15, 7, Duration.ZERO, -1, -1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("connections 15: expected at least 16; connections per member 7: expected at least 8;"
-                        + " head time PT0S: expected more than 0; body bytes per second -1: expected at least 0;"
+                        + " header timeout PT0S: expected more than 0; body bytes per second -1: expected at least 0;"
                         + " requests per second -1: expected at least 0");
     }
 }

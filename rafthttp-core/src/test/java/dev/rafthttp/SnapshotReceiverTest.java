@@ -92,7 +92,7 @@ class SnapshotReceiverTest {
 
         assertThatThrownBy(() -> receiver.receive(snapshot(0xb, 7), database()))
                 .isInstanceOf(SnapshotStoreException.class)
-                .hasMessage("member a has sent the database of term 6 and index 42 already");
+                .hasMessage("member a has sent the snapshot of term 6 and index 42 already");
 
         assertThat(steps).containsExactly("save 6 42 7", "process");
         receiver.receive(snapshot(0xa, 7), database());

@@ -103,7 +103,7 @@ final class DatabasePump {
         } catch (IOException e) {
             failure = e;
         } catch (RuntimeException | Error e) {
-            failure = new IOException("reading the database failed: " + e, e);
+            failure = new IOException("reading the snapshot data failed: " + e, e);
         }
         if (!state.compareAndSet(State.READING, State.WAITING)) {
             closeDatabase();
@@ -122,11 +122,11 @@ final class DatabasePump {
      */
     private void checkSize(int count) throws IOException {
         if (count < 0 && size >= 0 && read < size) {
-            throw new EOFException("the database ended after " + read + " bytes instead of " + size);
+            throw new EOFException("the snapshot data ended after " + read + " bytes instead of " + size);
         }
         read += Math.max(count, 0);
         if (size >= 0 && read > size) {
-            throw new IOException("the database has at least " + read + " bytes instead of " + size);
+            throw new IOException("the snapshot data has at least " + read + " bytes instead of " + size);
         }
     }
 
@@ -145,13 +145,13 @@ final class DatabasePump {
         try {
             database.close();
         } catch (IOException | RuntimeException | Error e) {
-            LOG.debug("the database of a snapshot was not closed cleanly", e);
+            LOG.debug("the data of a snapshot was not closed cleanly", e);
         }
     }
 
     @Override
     public String toString() {
-        return "database, " + read + " of " + (size < 0 ? "an unknown number of" : size) + " bytes read, " + state;
+        return "snapshot data, " + read + " of " + (size < 0 ? "an unknown number of" : size) + " bytes read, " + state;
     }
 
     /**

@@ -197,7 +197,7 @@ public class PeerManager implements RaftTransport {
     @Override
     public CompletionStage<Void> sendSnapshot(Message message, InputStream database, long size) {
         if (message.getType() != MessageType.MsgSnap || size < -1) {
-            throw new IllegalArgumentException("a snapshot is a MsgSnap with a database of 0 or more bytes, or -1 if"
+            throw new IllegalArgumentException("a snapshot is a MsgSnap with 0 or more bytes of data, or -1 if"
                     + " unknown, not a " + message.getType() + " with " + size);
         }
         PeerConnections peer = peers.find(message.getTo());

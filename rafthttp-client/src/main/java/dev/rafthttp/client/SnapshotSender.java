@@ -98,7 +98,7 @@ final class SnapshotSender {
         try {
             database.close();
         } catch (IOException e) {
-            LOG.debug("the database of a snapshot that is not sent was not closed cleanly", e);
+            LOG.debug("the data of a snapshot that is not sent was not closed cleanly", e);
         }
         return CompletableFuture.failedStage(cause);
     }

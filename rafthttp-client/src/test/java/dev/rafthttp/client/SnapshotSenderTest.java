@@ -372,17 +372,17 @@ class SnapshotSenderTest {
                 Arguments.of(
                         TestSnapshotData.of(100_000),
                         100_001,
-                        "the database ended after 100000 bytes instead of 100001"),
+                        "the snapshot data ended after 100000 bytes instead of 100001"),
                 Arguments.of(
                         TestSnapshotData.of(100_000),
                         65_536,
-                        "the database has at least 100000 bytes instead of 65536"),
-                Arguments.of(TestSnapshotData.of(1), 0, "the database has at least 1 bytes instead of 0"),
+                        "the snapshot data has at least 100000 bytes instead of 65536"),
+                Arguments.of(TestSnapshotData.of(1), 0, "the snapshot data has at least 1 bytes instead of 0"),
                 Arguments.of(TestSnapshotData.failing(100_000, new IOException("disk error")), 100_000, "disk error"),
                 Arguments.of(
                         TestSnapshotData.failing(0, new IllegalStateException("bug")),
                         -1,
-                        "reading the database failed: java.lang.IllegalStateException: bug"));
+                        "reading the snapshot data failed: java.lang.IllegalStateException: bug"));
     }
 
     @ParameterizedTest

@@ -99,7 +99,7 @@ public final class MemoryBudget {
 
     private void checkRoom(long more, long taken) {
         if (more > maxBytes - taken) {
-            throw new NoRoomException("no room for " + more + " more bytes: " + what + " has " + taken + " of at most "
+            throw new NoRoomException("memory limit exceeded, " + more + " more bytes do not fit: " + what + " has " + taken + " of at most "
                     + maxBytes + " bytes");
         }
     }

@@ -201,7 +201,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
                 throw e;
             }
             throw new NoRoomException(
-                    "the frame at offset " + decoder.offset() + " has no room in the heap of "
+                    "the frame at offset " + decoder.offset() + " does not fit in the heap of "
                             + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
                     e);
         }

@@ -403,7 +403,7 @@ public final class Peer {
         if (DecodedSize.weight(m) > limit) {
             ledger.dropped(Lane.PIPELINE, m, DropReason.TOO_LARGE);
             throw new FrameTooLargeException("the message of the snapshot to peer " + id + " has "
-                    + m.getSerializedSize() + " bytes without the database, above the limit of " + limit);
+                    + m.getSerializedSize() + " bytes without its data, above the limit of " + limit);
         }
         if (underWay >= MAX_SNAPSHOTS) {
             ledger.dropped(Lane.PIPELINE, m, DropReason.QUEUE_FULL);

@@ -217,6 +217,6 @@ public final class SendQueue {
 
     @Override
     public String toString() {
-        return messages() + " messages of " + bytes() + " bytes waiting, " + waiting + " more waiting for room";
+        return messages() + " messages of " + bytes() + " bytes waiting, " + waiting + " more backpressured";
     }
 }

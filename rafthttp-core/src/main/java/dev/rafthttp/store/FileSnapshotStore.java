@@ -84,7 +84,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         } catch (OutOfMemoryError e) {
             discard(temporary, e);
             // Only this database is lost, and its sender is told so.
-            throw new IOException("no room in the heap to store a database", e);
+            throw new IOException("out of memory while storing snapshot data", e);
         } catch (IOException | RuntimeException | Error e) {
             discard(temporary, e);
             throw e;
@@ -116,14 +116,14 @@ public final class FileSnapshotStore implements SnapshotStore {
         FileStore disk = Files.getFileStore(folder);
         long keptFree = keptFree(disk);
         if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {
-            throw new IOException("no room for a database: " + disk.getUsableSpace() + " bytes are free on the disk of "
+            throw new IOException("not enough space for snapshot data: " + disk.getUsableSpace() + " bytes are free on the disk of "
                     + folder + ", of which " + keptFree + " stay free");
         }
         if (maxBytes < Long.MAX_VALUE) {
             long stored = storedBytes();
             if (stored >= maxBytes) {
                 throw new IOException(
-                        "no room for a database: " + folder + " has " + stored + " of at most " + maxBytes + " bytes");
+                        "not enough space for snapshot data: " + folder + " has " + stored + " of at most " + maxBytes + " bytes");
             }
         }
     }

@@ -92,7 +92,7 @@ class DecodingBudgetTest {
         assertThatThrownBy(() -> last.decode(begin(4 * MIB, 2 * MIB), sink))
                 .isInstanceOf(NoRoomException.class)
                 .hasMessageMatching(
-                        "no room for \\d+ more bytes: all that is being received has \\d+ of at most 12582912 bytes");
+                        "memory limit exceeded, \\d+ more bytes do not fit: all that is being received has \\d+ of at most 12582912 bytes");
         // A small message needs no room.
         new MessageDecoder(LIMITS, budget)
                 .decode(frame(Message.newBuilder().setTerm(1).build().toByteString()), sink);

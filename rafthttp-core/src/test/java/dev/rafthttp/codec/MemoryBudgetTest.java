@@ -54,7 +54,7 @@ class MemoryBudgetTest {
         assertThatThrownBy(() -> charge.cover(5L * FREE))
                 .isInstanceOf(NoRoomException.class)
                 .hasMessage(
-                        "no room for 262144 more bytes: all that is being received has 458752 of at most 655360 bytes");
+                        "memory limit exceeded, 262144 more bytes do not fit: all that is being received has 458752 of at most 655360 bytes");
 
         assertThat(budget.bytes()).isEqualTo(7L * FREE);
         other.close();
@@ -95,7 +95,7 @@ class MemoryBudgetTest {
         assertThatThrownBy(() -> charge.cover(7L * FREE))
                 .isInstanceOf(NoRoomException.class)
                 .hasMessage(
-                        "no room for 65536 more bytes: all that is being received from peer 2 has 327680 of at most 327680 bytes");
+                        "memory limit exceeded, 65536 more bytes do not fit: all that is being received from peer 2 has 327680 of at most 327680 bytes");
         assertThat(budget.bytes()).isEqualTo(5L * FREE);
 
         budget.share("from peer 3").open().cover(6L * FREE);

@@ -137,7 +137,7 @@ class PeerSnapshotTest {
         assertThatThrownBy(() -> bench.peer.sendingSnapshot(large, 0))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessage("the message of the snapshot to peer 2 has " + large.getSerializedSize()
-                        + " bytes without the database, above the limit of 1024");
+                        + " bytes without its data, above the limit of 1024");
 
         expectDropped(DropReason.TOO_LARGE);
     }

@@ -311,7 +311,7 @@ final class ClusterGuard {
         if (m.getFrom() == 0) {
             throw new RefusedException(
                     m.getSerializedSize() == 0 ? Refusal.POST_NO_MESSAGE : Refusal.INVALID_FROM,
-                    "neither its head nor its message names a sender");
+                    "neither its headers nor its message name a sender");
         }
         return known(new MemberId(m.getFrom()), request);
     }

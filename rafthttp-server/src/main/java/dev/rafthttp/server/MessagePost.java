@@ -116,7 +116,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private static RefusedException noRoom(OutOfMemoryError cause) {
         return noRoom(new NoRoomException(
-                "no room in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(), cause));
+                "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(), cause));
     }
 
     private static RefusedException noRoom(NoRoomException cause) {

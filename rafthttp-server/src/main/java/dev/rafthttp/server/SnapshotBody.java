@@ -65,7 +65,7 @@ final class SnapshotBody extends InputStream {
         } catch (OutOfMemoryError e) {
             throw new RefusedException(
                     Refusal.SNAPSHOT_NO_ROOM,
-                    "no room in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
+                    "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
                     e);
         } catch (FrameTooLargeException e) {
             throw noMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
@@ -120,7 +120,7 @@ final class SnapshotBody extends InputStream {
         boolean whole = atEnd || read() < 0;
         over = true;
         if (!whole) {
-            throw new IOException("the receiver did not read the database beyond byte " + bytes);
+            throw new IOException("the receiver did not read the snapshot data beyond byte " + bytes);
         }
     }
 

@@ -177,7 +177,7 @@ final class SnapshotServlet extends HttpServlet {
         }
         if (cause instanceof SnapshotStoreException) {
             return new RefusedException(
-                    Refusal.SNAPSHOT_NOT_SAVED, "its database was not stored: " + cause.getCause(), words, cause);
+                    Refusal.SNAPSHOT_NOT_SAVED, "its data was not stored: " + cause.getCause(), words, cause);
         }
         if (cause instanceof RejectedExecutionException) {
             return new RefusedException(Refusal.SNAPSHOT_CLOSING, "Raft is closing: " + words, cause);

@@ -299,7 +299,7 @@ class SnapshotServletTest {
                             return RaftCallback.TAKEN;
                         },
                         500,
-                        "failed to process raft message (the receiver did not read the database beyond byte "
+                        "failed to process raft message (the receiver did not read the snapshot data beyond byte "
                                 + (HEAD + 1001) + ")"),
                 refusal(
                         "removed, says the member behind a relay",

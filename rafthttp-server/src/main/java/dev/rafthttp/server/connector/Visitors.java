@@ -79,7 +79,7 @@ public final class Visitors implements Connection.Listener {
         TOO_MANY_FROM_ADDRESS(
                 "there are too many connections of unauthenticated clients from its address, and it is the oldest"),
         TOO_MANY_OF_MEMBER("its member has too many connections"),
-        SLOW_HEADERS("the head of its request did not arrive in time"),
+        SLOW_HEADERS("the headers of its request did not arrive in time"),
         TOO_FAST("its sender sends too many requests per second");
 
         private final String text;
