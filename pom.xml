@@ -453,6 +453,13 @@
           <version>3.5.1</version>
           <executions>
             <execution>
+              <id>default-jar</id>
+              <configuration>
+                <!-- Some modules have only tests. -->
+                <skipIfEmpty>true</skipIfEmpty>
+              </configuration>
+            </execution>
+            <execution>
               <!-- Fakes of a module's own types, for the tests of the modules above it. A module that has some sets the phase. -->
               <id>fixtures</id>
               <phase>none</phase>

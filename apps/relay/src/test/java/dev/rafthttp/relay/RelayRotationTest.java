@@ -43,8 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RelayRotationTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration NEVER = Duration.ofDays(10_000);
-    private static final String TIMEOUT =
-            "no (byte|acknowledgement) for \\d+ ms|did not (answer|accept) within|not opened again";
 
     private final TestCa old = new TestCa("old");
     private final TestCa next = new TestCa("next");
@@ -100,7 +98,6 @@ class RelayRotationTest {
     private void changeCa(int uplinkStreams) throws IOException {
         await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
         sendSome();
-        long timeouts = lines(TIMEOUT);
         // The first streams may have been replaced.
         long unexplained = Math.max(0, unexplained());
         Optional<Instant> since = peerOf(a).activeSince();
@@ -109,23 +106,20 @@ class RelayRotationTest {
             each.use(next.issue("new-" + each.member(), "127.0.0.1"));
         }
         String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
-        sendUntil(() -> lines(TIMEOUT) > timeouts
-                || (lines("^ending" + withNew) >= 4 && lines("^opened" + withNew + "relay") >= uplinkStreams));
+        sendUntil(() -> lines("^ending" + withNew) >= 4 && lines("^opened" + withNew + "relay") >= uplinkStreams);
         sendSome();
         // Each member and each member proxy reads the files, for the second time.
         int transports = 2 + 2 * relays.size();
         for (RotatingFiles each : files) {
             each.trust(next);
         }
-        sendUntil(() -> lines(TIMEOUT) > timeouts || lines("^new connections use") >= 2L * transports);
+        sendUntil(() -> lines("^new connections use") >= 2L * transports);
         sendSome();
 
-        assumeTrue(lines(TIMEOUT) == timeouts, "SKIPPED: the machine stood still, and a relay took a member for dead");
         assertThat(peerOf(a).activeSince())
                 .as(() -> String.join("\n", log.texts()))
                 .isEqualTo(since);
         await().atMost(LIMIT).untilAsserted(() -> assertThat(unexplained()).isLessThanOrEqualTo(unexplained));
-        System.out.printf("%d of %d messages arrived%n", inboxOfB.processed().size(), sent);
     }
 
     private long lines(String pattern) {
@@ -215,7 +209,8 @@ class RelayRotationTest {
                 new LogNames(),
                 Relays.options(
                         new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
-                        Limits.OF_JVM,
+                        // No stream may end because the machine is busy.
+Limits.OF_JVM.withPeerTimeout(LIMIT),
                         Experiment.NONE,
                         Relays.member(Relays.A, frontendOfA, toA),
                         Relays.member(Relays.B, frontendOfB, toB)));

@@ -177,10 +177,8 @@ public final class Sidecar implements Service {
                 .peerUrls(options.advertised())
                 .peerDialect(options.dialect())
                 .serverVersion(options.version())
-                .limits(options.limits().heap())
-                .access(options.limits().access())
-                .slowDelay(options.limits().slowDelay())
                 .closeTimeout(options.grace());
+        options.limits().applyTo(config);
         options.tls().ifPresent(config::tls);
         return config.build();
     }

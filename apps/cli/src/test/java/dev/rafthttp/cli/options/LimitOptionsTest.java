@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.options;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -106,7 +107,7 @@ class LimitOptionsTest {
                         Limits.OF_JVM.apiConnections(),
                         3,
                         256,
-                        Long.MAX_VALUE));
+                        Long.MAX_VALUE, Optional.empty()));
         assertThat(errors.isEmpty()).isTrue();
     }
 

@@ -105,10 +105,8 @@ public final class MemberProxy implements AutoCloseable {
         TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
                 .serverVersion(Couplings.UNTOLD)
-                .closeTimeout(grace)
-                .limits(limits.heap())
-                .access(limits.access())
-                .slowDelay(limits.slowDelay());
+                .closeTimeout(grace);
+        limits.applyTo(config);
         topology.tls().ifPresent(config::tls);
         return config.build();
     }
