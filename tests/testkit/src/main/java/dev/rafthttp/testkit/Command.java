@@ -162,6 +162,12 @@ public final class Command {
         return new ChildProcess(launch(), toString(), null);
     }
 
+    /** As {@link #startPiped()}, with its errors in a file, which is its {@link ChildProcess#output}. */
+    public ChildProcess startPiped(Path errors) {
+        builder.redirectErrorStream(false).redirectOutput(Redirect.PIPE).redirectError(errors.toFile());
+        return new ChildProcess(launch(), toString(), errors);
+    }
+
     /** Starts the program with the outputs of this JVM. For command-line rigs; in a test, Maven needs standard output. */
     public ChildProcess startInherited() {
         builder.redirectErrorStream(false).redirectOutput(Redirect.INHERIT).redirectError(Redirect.INHERIT);
