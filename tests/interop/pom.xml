@@ -19,9 +19,6 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
-    <!-- They take three minutes. What skips all tests skips these too. -->
-    <skipTests>false</skipTests>
-    <interop.skip>${skipTests}</interop.skip>
     <jetcd.version>0.8.6</jetcd.version>
     <netty.version>4.2.7.Final</netty.version>
   </properties>
@@ -58,21 +55,10 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <!-- The fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Runs scenarios that fail on purpose. -->
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-testkit</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -86,15 +72,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <skipTests>${interop.skip}</skipTests>
-          <!-- The two longest classes, RelayEach and OneRelay, first, each in a runner, so that none is left to run alone. -->
-          <runOrder>reversealphabetical</runOrder>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -103,16 +80,10 @@
               <skipIfEmpty>true</skipIfEmpty>
             </configuration>
           </execution>
-          <execution>
-            <!-- bin/rafthttp-bench etcd runs from this and the dependencies. -->
-            <id>tests</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
         </executions>
       </plugin>
       <plugin>
+        <!-- The class path of .ci/etcd-matrix. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

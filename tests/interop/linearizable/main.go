@@ -1,4 +1,4 @@
-// Judges whether what clients saw of a key-value store is linearizable, with Porcupine.
+// Checks whether what clients saw of a key-value store is linearizable, with Porcupine.
 //
 //	go run . HISTORY             the exit status is 0 if it is, 1 if not, 3 if that is not known after a minute
 //	go run . -stale HISTORY      puts a stale read into the history first, which must be found
@@ -73,9 +73,9 @@ func read(in io.Reader) ([]operation, error) {
 	}
 }
 
-// judge leaves out what cannot change the verdict: gets without a response, and puts without a response whose value nobody has read.
+// check leaves out what cannot change the verdict: gets without a response, and puts without a response whose value nobody has read.
 // Each of the latter would double the work.
-func judge(history []operation) porcupine.CheckResult {
+func check(history []operation) porcupine.CheckResult {
 	seen := map[[2]string]bool{}
 	for _, o := range history {
 		if !o.Put && !o.Unknown {
@@ -149,7 +149,7 @@ func main() {
 			answered++
 		}
 	}
-	result := judge(history)
+	result := check(history)
 	fmt.Printf("%d answered, %d not: %s\n", answered, len(history)-answered, result)
 	switch result {
 	case porcupine.Ok:

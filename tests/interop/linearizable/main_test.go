@@ -21,9 +21,9 @@ func TestVerdicts(t *testing.T) {
 		"an old value later":     {`{"client":2,"key":"k","value":"1","begin":40,"end":50}`, porcupine.Illegal},
 		"no value":               {`{"client":2,"key":"k","value":"","begin":40,"end":50}`, porcupine.Illegal},
 		"another key":            {`{"client":2,"key":"l","value":"","begin":40,"end":50}`, porcupine.Ok},
-		"a put without an answer that took place": {`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
+		"a put without a response that took place": {`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
 {"client":2,"key":"k","value":"3","begin":40,"end":50}`, porcupine.Ok},
-		"a put without an answer that came and went": {`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
+		"a put without a response that came and went": {`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
 {"client":2,"key":"k","value":"3","begin":40,"end":50}
 {"client":2,"key":"k","value":"2","begin":60,"end":70}`, porcupine.Illegal},
 	} {
@@ -32,7 +32,7 @@ func TestVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := judge(history); got != c.want {
+			if got := check(history); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
 		})
@@ -48,7 +48,7 @@ func TestStaleReadIsFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if judge(history) != porcupine.Ok || judge(stale) != porcupine.Illegal {
-		t.Errorf("%s before and %s after, want Ok and Illegal", judge(history), judge(stale))
+	if check(history) != porcupine.Ok || check(stale) != porcupine.Illegal {
+		t.Errorf("%s before and %s after, want Ok and Illegal", check(history), check(stale))
 	}
 }

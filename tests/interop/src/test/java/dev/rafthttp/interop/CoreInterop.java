@@ -2,6 +2,7 @@ package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.WriteLoad;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,7 @@ abstract class CoreInterop extends LargeInterop {
         EtcdMember added = cluster.addLearner("d");
         // Since 3.7, a member that begins with a long snapshot refuses everything, itself included, until the next
         // entry comes.
-        try (Load load = Load.start(cluster, voters, ledger, "joining")) {
+        try (WriteLoad load = Puts.start(cluster, voters, written, "joining")) {
             audit.breaks(added);
             awaitPuts(load, 1);
         }
@@ -41,7 +42,7 @@ abstract class CoreInterop extends LargeInterop {
         audit.expects("the member has been permanently removed|data-dir used by this member must be removed");
         cluster.promote(added);
         cluster.awaitHealthy();
-        Load.put(cluster, cluster.members(), ledger, "with-four", 500, 64);
+        Puts.complete(cluster, cluster.members(), written, "with-four", 500, 64);
         cluster.assertSameHash();
 
         cluster.remove(added);
@@ -49,7 +50,7 @@ abstract class CoreInterop extends LargeInterop {
         assertThat(added.process().endsWithin(PATIENCE))
                 .as("whether the removed member ended by itself")
                 .isTrue();
-        Load.put(cluster, cluster.members(), ledger, "with-three", 500, 64);
+        Puts.complete(cluster, cluster.members(), written, "with-three", 500, 64);
     }
 
     @Test
@@ -57,7 +58,7 @@ abstract class CoreInterop extends LargeInterop {
     void shouldLoseNothingWhenTheLeaderIsKilledUnderLoad() {
         EtcdMember leader = cluster.leader();
         audit.breaks(leader);
-        try (Load load = Load.start(cluster, cluster.members(), ledger, "leader-killed")) {
+        try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "leader-killed")) {
             awaitPuts(load, 500);
             leader.process().kill();
             awaitPuts(load, 500);

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.testkit.Command;
 import io.etcd.jetcd.Client;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,7 +129,7 @@ final class EtcdCluster implements AutoCloseable {
     /** A member's ID, as it says itself; one that has just been started needs a moment for it. */
     String idOf(EtcdMember member) {
         return polling("the ID of member " + member.name())
-                .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
+                .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> hex(status(member).getAsJsonObject("header").get("member_id")), id -> !id.isEmpty());
     }
 
@@ -145,7 +146,7 @@ final class EtcdCluster implements AutoCloseable {
         return leaderAmong(members());
     }
 
-    /** Waits until one of the other members leads. This one is not asked: a member without a leader may not answer. */
+    /** Waits until one of the other members leads. This one is not asked: a member without a leader may not respond. */
     EtcdMember leaderOtherThan(EtcdMember old) {
         return leaderAmong(members().stream().filter(member -> member != old).toList());
     }
@@ -161,7 +162,7 @@ final class EtcdCluster implements AutoCloseable {
     void handOverTo(EtcdMember next) {
         String id = idOf(next);
         polling("leadership of member " + next.name())
-                .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
+                .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> {
                     EtcdMember leader = leader();
                     if (leader != next) {
@@ -230,7 +231,7 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until every stream through the relays is attached. Members are well with a part of them; on a busy machine dials are
+     * Waits until every stream through the relays is attached. Members are healthy with a part of them; on a busy machine dials are
      * given up meanwhile, and what was made of those is replaced, which members tell as if it were trouble.
      */
     private void awaitStreams() {
@@ -274,7 +275,7 @@ final class EtcdCluster implements AutoCloseable {
         MemberUrls urls = topology.place(name);
         // etcd changes members only when all have been connected for five seconds.
         JsonObject added = polling("addition of member " + name)
-                .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
+                .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(
                         () -> etcdctl().json("member", "add", name, "--learner", "--peer-urls=" + urls.frontend()),
                         e -> true)

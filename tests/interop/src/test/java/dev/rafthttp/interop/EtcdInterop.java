@@ -3,6 +3,9 @@ package dev.rafthttp.interop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.WriteLoad;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,14 +24,14 @@ abstract class EtcdInterop extends CoreInterop {
     @Test
     @Order(10)
     void shouldAgreeWhenWrittenToThroughAllMembers() {
-        Load.put(cluster, cluster.members(), ledger, "all", 2_000, 64);
+        Puts.complete(cluster, cluster.members(), written, "all", 2_000, 64);
     }
 
     @Test
     @Order(30)
     void shouldWriteOnWhenTheLeaderHandsOver() {
         EtcdMember next = cluster.followers().get(0);
-        try (Load load = Load.start(cluster, cluster.members(), ledger, "handed-over")) {
+        try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "handed-over")) {
             awaitPuts(load, 200);
             cluster.handOverTo(next);
             awaitPuts(load, 200);
@@ -68,7 +71,7 @@ abstract class EtcdInterop extends CoreInterop {
         cluster.awaitHealthy();
         assertThat(cluster.advertised(moving))
                 .isEqualTo(Set.of(moving.urls().frontend().toString()));
-        Load.put(cluster, List.of(moving), ledger, "moved", 200, 64);
+        Puts.complete(cluster, List.of(moving), written, "moved", 200, 64);
     }
 
     @Test
@@ -86,17 +89,17 @@ abstract class EtcdInterop extends CoreInterop {
                     "--data-dir=" + data,
                     "--initial-advertise-peer-urls=" + member.frontend()));
             command.addAll(bootstrap);
-            Commands.run(PATIENCE, command);
+            Command.of(command).timeout(PATIENCE).check();
         };
 
         try (EtcdCluster restored = EtcdCluster.start(release, form, "restored", folder.resolve("restored"), restore)) {
             LogAudit quiet = new LogAudit(restored);
-            Ledger more = new Ledger();
-            Load.put(restored, restored.members(), more, "after-the-restore", 200, 64);
+            AcknowledgedWrites more = new AcknowledgedWrites();
+            Puts.complete(restored, restored.members(), more, "after-the-restore", 200, 64);
 
             restored.assertSameHash();
-            ledger.assertKept(restored.client(restored.leader()));
-            more.assertKept(restored.client(restored.leader()));
+            Puts.assertKept(written, restored.client(restored.leader()));
+            Puts.assertKept(more, restored.client(restored.leader()));
             quiet.assertAllExplained();
         }
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.ChildProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,17 +1,12 @@
 package dev.rafthttp.interop;
 
-import static org.junit.jupiter.api.Assumptions.abort;
-
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The programs of one version of etcd, as {@code .ci/etcd} finds them.
@@ -20,34 +15,36 @@ import java.util.regex.Pattern;
  * @param flags that its members start with, since the names of some differ from version to version
  */
 record EtcdRelease(String version, String etcd, String etcdctl, String restorer, List<String> flags) {
-    /** The system property that chooses the version for tests. Without it, they take the newest that there is. */
+    /** The system property that chooses the version for tests. Without it, they take the oldest, which is Debian's. */
     private static final String PROPERTY = "etcd.version";
-
-    private static final Pattern VERSION = Pattern.compile("etcd Version: (\\S+)");
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** All versions that {@code .ci/etcd-versions} names, oldest first. */
     static List<String> versions() {
-        return Commands.run(LIMIT, script(), "versions").lines().toList();
+        return Command.of(script(), "versions").timeout(LIMIT).check().lines().toList();
     }
 
-    /** The programs of a version, if it is installed. */
-    static Optional<EtcdRelease> find(String version) {
-        return folder(version)
-                .map(folder -> new EtcdRelease(
-                        version,
-                        folder.resolve("etcd").toString(),
-                        tool("etcdctl", version),
-                        tool(minor(version) < 5 ? "etcdctl" : "etcdutl", version),
-                        List.of()));
+    /** The programs of a version. Fails if it is not installed. */
+    static EtcdRelease of(String version) {
+        Path folder = folder(version)
+                .orElseThrow(() ->
+                        new IllegalStateException("etcd " + version + " is missing: .ci/etcd install " + version));
+        return new EtcdRelease(
+                version,
+                folder.resolve("etcd").toString(),
+                tool("etcdctl", version),
+                tool(minor(version) < 5 ? "etcdctl" : "etcdutl", version),
+                List.of());
     }
 
     private static Optional<Path> folder(String version) {
         try {
-            return Optional.of(
-                    Path.of(Commands.run(LIMIT, script(), "folder", version).strip()));
-        } catch (Commands.CommandFailed missing) {
+            return Optional.of(Path.of(Command.of(script(), "folder", version)
+                    .timeout(LIMIT)
+                    .check()
+                    .strip()));
+        } catch (Command.FailedException missing) {
             return Optional.empty();
         }
     }
@@ -64,36 +61,9 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
                 .orElse(name);
     }
 
-    /** The version that tests use. Skips the test if it is missing. */
+    /** The version that tests use. Fails if it is missing. */
     static EtcdRelease forTests() {
-        String asked = System.getProperty(PROPERTY);
-        if (asked != null) {
-            return find(asked)
-                    .orElseGet(() -> abort("SKIPPED: etcd " + asked + " is missing; .ci/etcd install " + asked));
-        }
-        return newest().or(EtcdRelease::onPath)
-                .orElseGet(
-                        () -> abort("SKIPPED: etcd or etcdctl is missing: .ci/etcd install, or Debian's etcd-server and"
-                                + " etcd-client"));
-    }
-
-    private static Optional<EtcdRelease> newest() {
-        List<String> versions = new ArrayList<>(versions());
-        Collections.reverse(versions);
-        return versions.stream().flatMap(version -> find(version).stream()).findFirst();
-    }
-
-    private static Optional<EtcdRelease> onPath() {
-        if (!Commands.isOnPath("etcd") || !Commands.isOnPath("etcdctl")) {
-            return Optional.empty();
-        }
-        Matcher said = VERSION.matcher(Commands.run(LIMIT, "etcd", "--version"));
-        if (!said.find()) {
-            throw new IllegalStateException("etcd --version does not say its version");
-        }
-        String version = said.group(1);
-        return Optional.of(
-                new EtcdRelease(version, "etcd", "etcdctl", minor(version) < 6 ? "etcdctl" : "etcdutl", List.of()));
+        return of(System.getProperty(PROPERTY, versions().get(0)));
     }
 
     private static String script() {

@@ -2,6 +2,7 @@ package dev.rafthttp.interop;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.Command;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ final class Etcdctl {
     /**
      * Runs a command and returns what it printed.
      *
-     * @throws Commands.CommandFailed with etcdctl's own words
+     * @throws Command.FailedException with etcdctl's own words
      */
     String run(String... arguments) {
         List<String> command = new ArrayList<>(List.of(
@@ -36,7 +37,7 @@ final class Etcdctl {
                 "--dial-timeout=2s",
                 "--command-timeout=" + COMMAND_TIMEOUT.toSeconds() + "s"));
         command.addAll(List.of(arguments));
-        return Commands.run(LIMIT, command).strip();
+        return Command.of(command).timeout(LIMIT).check().strip();
     }
 
     JsonElement json(String... arguments) {

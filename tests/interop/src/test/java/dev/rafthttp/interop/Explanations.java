@@ -19,7 +19,7 @@ final class Explanations {
                     + "|^dropped internal Raft message since sending buffer is full|^rejected connection"
                     // Of one that comes back: what it proposes at once may be in the very snapshot that it is sent.
                     + "|^failed to publish local member to cluster through raft"
-                    // Of one that was sent a database, and has since taken a snapshot of its own.
+                    // Of one that was sent snapshot data, and has since taken a snapshot of its own.
                     + "|^found orphaned .snap.db file"
                     // Of one that was killed while it wrote a snapshot of its own.
                     + "|^failed to unmarshal snappb.Snapshot|^failed to read a snap file|^renamed to a broken snap file"

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that put and get a few keys through all members, and note what they see. {@link Porcupine} judges whether one
+ * Clients that put and get a few keys through all members, and note what they see. {@link Porcupine} checks whether one
  * store could have answered so.
  */
 final class History implements AutoCloseable {

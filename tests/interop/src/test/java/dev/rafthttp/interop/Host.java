@@ -1,5 +1,7 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -14,6 +16,7 @@ record Host(String name, List<String> prefix, String address) {
     static final Host MACHINE = new Host("machine", List.of(), "127.0.0.1");
 
     ChildProcess start(List<String> command, Path output) {
-        return new ChildProcess(Stream.concat(prefix.stream(), command.stream()).toList(), output);
+        return Command.of(Stream.concat(prefix.stream(), command.stream()).toList())
+                .start(output);
     }
 }

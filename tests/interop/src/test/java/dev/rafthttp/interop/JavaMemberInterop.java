@@ -7,6 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.interop.follower.FollowerMember;
 import dev.rafthttp.interop.follower.Founders;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import io.etcd.jetcd.ByteSequence;
@@ -238,7 +239,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return member == a ? b : a;
     }
 
-    /** Forgets all puts until now: the Java member got them in a database, or will. */
+    /** Forgets all puts until now: the Java member got them in a snapshot, or will. */
     void forgetPuts() {
         acknowledged.clear();
     }
@@ -253,7 +254,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 List.of(those).stream().map(each -> each.urls().client()).toList());
         await("health")
                 .atMost(PATIENCE)
-                .ignoreExceptionsInstanceOf(Commands.CommandFailed.class)
+                .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> {
                     etcdctl.run("endpoint", "health", "--command-timeout=2s");
                     return true;

@@ -3,6 +3,7 @@ package dev.rafthttp.interop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.testkit.WriteLoad;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /**
  * What members send each other in large pieces: values and snapshots. Relays, if there are any, account for every message.
  */
-abstract class LargeInterop extends InteropTest {
+abstract class LargeInterop extends ClusterScenarios {
     /** More than the 5,000 entries that a leader keeps for a follower that is behind. */
     private static final int MORE_THAN_A_LEADER_KEEPS = 6_000;
 
@@ -31,7 +32,7 @@ abstract class LargeInterop extends InteropTest {
     @Order(20)
     void shouldStoreAMegabyteWhenOneValueIsThatLarge() {
         for (EtcdMember member : cluster.members()) {
-            Load.put(cluster, List.of(member), ledger, "megabyte/" + member.name(), 1, 1 << 20);
+            Puts.complete(cluster, List.of(member), written, "megabyte/" + member.name(), 1, 1 << 20);
         }
     }
 
@@ -46,7 +47,7 @@ abstract class LargeInterop extends InteropTest {
         // While it restores the snapshot it knows no peers.
         audit.expects("failed to find remote peer in cluster");
         follower.process().kill();
-        Load.put(cluster, others, ledger, "snapshot", MORE_THAN_A_LEADER_KEEPS, 1_000);
+        Puts.complete(cluster, others, written, "snapshot", MORE_THAN_A_LEADER_KEEPS, 1_000);
 
         follower.restart();
 
@@ -68,7 +69,7 @@ abstract class LargeInterop extends InteropTest {
         int streams = 2 * members * (members - 1);
         long lateDials = loggedByRelays(LATE_DIAL);
 
-        try (Load load = Load.start(cluster, cluster.members(), ledger, "renewed")) {
+        try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "renewed")) {
             awaitPuts(load, 100);
             cluster.topology().certificates().renewThoseOfRelays();
             await().atMost(PATIENCE).until(() -> loggedByRelays(ENDED_FOR_RENEWAL) >= streams);

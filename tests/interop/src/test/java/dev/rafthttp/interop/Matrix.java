@@ -10,44 +10,57 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
  * Tries relays with each version of etcd, with each two versions that follow one another, and with upgrades: {@code
- * .ci/etcd-matrix [PART-OF-A-NAME]...}. A result is kept in a file until the same cell is run again, and all of them are written
- * into docs/compatibility.md.
+ * .ci/etcd-matrix [--write] [PART-OF-A-NAME]...}. With {@code --write}, a result is kept in a file until the same cell is run
+ * again, and all of them are written into docs/compatibility.md.
  */
 final class Matrix {
     private static final Gson GSON =
             new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
 
+    private final boolean write;
     private final PrintStream out;
     private final Path results;
-    private final Path page;
+    private final Path document;
 
-    Matrix(Path home, PrintStream out) {
+    Matrix(Path home, boolean write, PrintStream out) {
+        this.write = write;
         this.out = out;
         results = home.resolve("tests/interop/compatibility.json");
-        page = home.resolve("docs/compatibility.md");
+        document = home.resolve("docs/compatibility.md");
     }
 
     public static void main(String[] args) throws IOException {
-        boolean passed = new Matrix(Checkout.root(), System.out).run(List.of(args));
+        List<String> parts = new ArrayList<>(List.of(args));
+        boolean write = parts.remove("--write");
+        boolean passed = new Matrix(Checkout.root(), write, System.out).run(parts);
         System.exit(passed ? 0 : 1);
     }
 
     private boolean run(List<String> parts) throws IOException {
         boolean passed = true;
         List<MatrixPlan> plans = MatrixPlan.all(EtcdRelease.versions());
+        for (String part : parts) {
+            if (plans.stream().noneMatch(plan -> isMeant(plan, part, plans))) {
+                out.println(part + " is in the name of no cell: "
+                        + plans.stream().map(MatrixPlan::name).toList());
+                return false;
+            }
+        }
         for (MatrixPlan plan : plans) {
             if (parts.isEmpty() || parts.stream().anyMatch(part -> isMeant(plan, part, plans))) {
                 passed &= run(plan);
             }
         }
-        Files.writeString(page, currentPage());
+        if (write) {
+            Files.writeString(document, currentDocument());
+        }
         return passed;
     }
 
@@ -58,20 +71,15 @@ final class Matrix {
     }
 
     private boolean run(MatrixPlan plan) throws IOException {
-        List<EtcdRelease> releases = plan.versions().stream()
-                .map(EtcdRelease::find)
-                .flatMap(Optional::stream)
-                .toList();
-        String unavailable = unavailable(plan, releases);
-        if (!unavailable.isEmpty()) {
-            out.println("==> " + plan.name() + " is left out: " + unavailable);
-            return true;
-        }
+        List<EtcdRelease> releases =
+                plan.versions().stream().map(EtcdRelease::of).toList();
         out.println("==> " + plan.name());
         Path folder = MemoryFolder.create();
         MatrixCell.Result result =
                 new MatrixCell(plan, releases).run(LocalDate.now(ZoneOffset.UTC).toString(), folder);
-        keep(plan.name(), result);
+        if (write) {
+            keep(plan.name(), result);
+        }
         if (!result.failure().isEmpty()) {
             out.println("FAILED after " + result.steps() + ": " + result.failure() + "; see " + folder);
             return false;
@@ -79,17 +87,6 @@ final class Matrix {
         out.println("passed: " + result);
         Folders.delete(folder);
         return true;
-    }
-
-    /** Why this cell cannot be run here; empty if it can. */
-    private static String unavailable(MatrixPlan plan, List<EtcdRelease> releases) {
-        if (releases.size() < plan.versions().size()) {
-            return "not all its versions are there; .ci/etcd install builds them";
-        }
-        return plan.form() == Topology.Form.RELAY_EACH
-                        && !Namespaces.unavailable().isEmpty()
-                ? Namespaces.unavailable()
-                : Porcupine.unavailable();
     }
 
     private void keep(String name, MatrixCell.Result result) throws IOException {
@@ -104,8 +101,8 @@ final class Matrix {
                 GSON.fromJson(Files.readString(results), new TypeToken<Map<String, MatrixCell.Result>>() {}));
     }
 
-    /** The page with all results that are kept. */
-    String currentPage() throws IOException {
-        return MatrixPage.withResults(Files.readString(page), MatrixPlan.all(EtcdRelease.versions()), kept());
+    /** The document with all results that are kept. */
+    private String currentDocument() throws IOException {
+        return MatrixReport.withResults(Files.readString(document), MatrixPlan.all(EtcdRelease.versions()), kept());
     }
 }

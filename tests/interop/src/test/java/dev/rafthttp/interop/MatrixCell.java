@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.WriteLoad;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.options.GetOption;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One cluster behind relays, and all that its members go through in {@link Matrix}. Writers, and clients whose history is
- * judged, go on all the time.
+ * checked, go on all the time.
  */
 final class MatrixCell {
     private static final Logger LOG = LoggerFactory.getLogger(MatrixCell.class);
@@ -46,7 +48,7 @@ final class MatrixCell {
     private final MatrixPlan plan;
     private final List<EtcdRelease> releases;
     private final List<String> steps = new ArrayList<>();
-    private final Ledger ledger = new Ledger();
+    private final AcknowledgedWrites written = new AcknowledgedWrites();
     private int operations;
     private int loads;
     private EtcdCluster cluster;
@@ -56,7 +58,7 @@ final class MatrixCell {
      *
      * @param steps what its cluster went through
      * @param puts that were acknowledged, and kept
-     * @param operations that were answered, and judged
+     * @param operations that were answered, and checked
      * @param failure why it failed; empty if it did not
      */
     record Result(String date, List<String> steps, int puts, int operations, String failure) {}
@@ -87,7 +89,7 @@ final class MatrixCell {
                 cluster.close();
             }
         }
-        return new Result(date, List.copyOf(steps), ledger.size(), operations, failure);
+        return new Result(date, List.copyOf(steps), written.size(), operations, failure);
     }
 
     private void runWithin(Path folder) {
@@ -113,7 +115,7 @@ final class MatrixCell {
         cluster.awaitHealthy();
         cluster.assertSameHash();
         for (EtcdMember member : cluster.members()) {
-            ledger.assertKept(cluster.client(member));
+            Puts.assertKept(written, cluster.client(member));
         }
         step("all acknowledged puts are there, and the hashes of all members are equal");
         assertThat(cluster.topology().relays()).allSatisfy(relay -> {
@@ -130,29 +132,33 @@ final class MatrixCell {
         steps.add(what);
     }
 
-    private Load load() {
-        return Load.start(cluster, cluster.members(), ledger, "load-" + ++loads);
+    private WriteLoad load() {
+        return Puts.start(cluster, cluster.members(), written, "load-" + ++loads);
     }
 
     private void replace(EtcdMember member, EtcdRelease release) {
-        member.process().terminate();
+        member.process().process().destroy();
+        // etcd may wait for its clients' streams without end.
+        if (!member.process().endsWithin(Duration.ofSeconds(10))) {
+            member.process().kill();
+        }
         member.restartWith(release);
         cluster.awaitHealthy();
     }
 
     private void faults() {
-        try (Load load = load()) {
-            InteropTest.awaitPuts(load, 200);
+        try (WriteLoad load = load()) {
+            ClusterScenarios.awaitPuts(load, 200);
             EtcdMember leader = cluster.leader();
             leader.process().kill();
-            InteropTest.awaitPuts(load, 200);
+            ClusterScenarios.awaitPuts(load, 200);
             leader.restart();
             cluster.awaitHealthy();
             step("the leader is killed, and starts again");
 
             EtcdMember paused = cluster.followers().get(0);
             paused.process().suspend();
-            InteropTest.awaitPuts(load, 1_000);
+            ClusterScenarios.awaitPuts(load, 1_000);
             paused.process().resume();
             cluster.awaitHealthy();
             step("a follower is paused");
@@ -162,12 +168,12 @@ final class MatrixCell {
             relay.restart();
             relay.awaitReady();
             cluster.awaitHealthy();
-            InteropTest.awaitPuts(load, 200);
+            ClusterScenarios.awaitPuts(load, 200);
             step("a relay is killed, and starts again");
 
             EtcdMember next = cluster.followers().get(0);
             cluster.handOverTo(next);
-            InteropTest.awaitPuts(load, 200);
+            ClusterScenarios.awaitPuts(load, 200);
             step("the leader hands over to another member (`move-leader`)");
         }
     }
@@ -181,7 +187,7 @@ final class MatrixCell {
                         .findFirst()
                         .orElseThrow());
         cluster.awaitHealthy();
-        Load.put(cluster, cluster.members(), ledger, "four", 200, 64);
+        Puts.complete(cluster, cluster.members(), written, "four", 200, 64);
         step("a learner is added, and promoted by a request to a follower");
 
         cluster.remove(added);
@@ -193,7 +199,7 @@ final class MatrixCell {
         EtcdMember moving = cluster.followers().get(0);
         cluster.move(moving);
         cluster.awaitHealthy();
-        Load.put(cluster, List.of(moving), ledger, "moved", 200, 64);
+        Puts.complete(cluster, List.of(moving), written, "moved", 200, 64);
         step("a member gets another peer URL (`member update`)");
     }
 
@@ -214,8 +220,8 @@ final class MatrixCell {
         List<EtcdMember> others = new ArrayList<>(cluster.members());
         others.remove(follower);
         follower.process().kill();
-        Load.put(cluster, others, ledger, "megabyte", MEGABYTES, 1 << 20);
-        Load.put(cluster, others, ledger, "many", MANY, 64);
+        Puts.complete(cluster, others, written, "megabyte", MEGABYTES, 1 << 20);
+        Puts.complete(cluster, others, written, "many", MANY, 64);
         follower.restart();
         cluster.awaitHealthy();
         assertThat(LogScan.lines(follower.name(), follower.log(), Instant.EPOCH))
@@ -268,9 +274,9 @@ final class MatrixCell {
     }
 
     private void upgrade() {
-        try (Load load = load()) {
+        try (WriteLoad load = load()) {
             // Each member has taken several snapshots by then.
-            InteropTest.awaitPuts(load, 1_000);
+            ClusterScenarios.awaitPuts(load, 1_000);
             for (EtcdRelease release : releases.subList(1, releases.size())) {
                 replaceAll(load, release);
             }
@@ -300,10 +306,10 @@ final class MatrixCell {
         }
     }
 
-    private void replaceAll(Load load, EtcdRelease release) {
+    private void replaceAll(WriteLoad load, EtcdRelease release) {
         for (EtcdMember member : cluster.members()) {
             replace(member, release);
-            InteropTest.awaitPuts(load, 200);
+            ClusterScenarios.awaitPuts(load, 200);
         }
     }
 }

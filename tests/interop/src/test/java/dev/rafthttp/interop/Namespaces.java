@@ -1,6 +1,6 @@
 package dev.rafthttp.interop;
 
-import java.io.UncheckedIOException;
+import dev.rafthttp.testkit.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,16 +45,6 @@ final class Namespaces implements AutoCloseable {
         } catch (RuntimeException e) {
             close();
             throw e;
-        }
-    }
-
-    /** Why there can be no namespaces here, or an empty string if there can. */
-    static String unavailable() {
-        try (Namespaces probe = new Namespaces()) {
-            probe.host("probe");
-            return "";
-        } catch (Commands.CommandFailed | UncheckedIOException e) {
-            return "network namespaces need root and iproute2: " + e.getMessage();
         }
     }
 
@@ -114,6 +104,6 @@ final class Namespaces implements AutoCloseable {
     private static void ip(String arguments) {
         List<String> command = new ArrayList<>(List.of("ip"));
         command.addAll(List.of(arguments.split(" ")));
-        Commands.run(LIMIT, command);
+        Command.of(command).timeout(LIMIT).check();
     }
 }

@@ -6,6 +6,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
@@ -49,13 +51,12 @@ final class Prometheus implements AutoCloseable {
                       - targets: [%s]
                 """.formatted(
                         targets.stream().map(URI::getAuthority).collect(Collectors.joining(", "))));
-        process = new ChildProcess(
-                List.of(
+        process = Command.of(List.of(
                         "prometheus",
                         "--config.file=" + config,
                         "--storage.tsdb.path=" + folder.resolve("data"),
-                        "--web.listen-address=" + url.getAuthority()),
-                folder.resolve("log"));
+                        "--web.listen-address=" + url.getAuthority()))
+                .start(folder.resolve("log"));
         await("Prometheus, whose log is in " + folder)
                 .atMost(PATIENCE)
                 .ignoreExceptions()

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +29,7 @@ final class Relay implements AutoCloseable {
 
     /**
      * Only Java's second compiler uses the processor's instructions for AES. Without it, ChaCha20 is five times as fast.
-     * {@link JavaMemberTlsTest} has the default suites.
+     * {@link JavaMemberTlsIT} has the default suites.
      */
     private static final List<String> CHACHA = List.of(
             "-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256",
@@ -186,7 +188,7 @@ final class Relay implements AutoCloseable {
                 .formatted(method, path, node.getAuthority(), body.length(), body);
         List<String> all = new ArrayList<>(host.prefix());
         all.addAll(List.of("bash", "-c", script, node.getHost(), Integer.toString(node.getPort()), request));
-        String[] response = Commands.run(API_LIMIT, all).split("\r\n\r\n", 2);
+        String[] response = Command.of(all).timeout(API_LIMIT).check().split("\r\n\r\n", 2);
         if (!response[0].matches("(?s)HTTP/1\\.[01] 2\\d\\d .*")) {
             throw new IllegalStateException(method + " " + path + " " + body + " at " + node + " of " + host.name()
                     + ": " + String.join(" ", response));

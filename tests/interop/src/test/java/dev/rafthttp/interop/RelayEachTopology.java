@@ -72,7 +72,7 @@ final class RelayEachTopology implements Topology {
         all.add(member);
         // A later member's ID is not made of its URL alone, so neither can the cluster's be derived.
         startBeside(member, all, List.of("--member-ids=" + member.name() + "=" + id, "--cluster-id=" + clusterId));
-        // A member that joins asks the others for the cluster once, when it starts, and gives up if none answers.
+        // A member that joins asks the others for the cluster once, when it starts, and gives up if none responds.
         relays.get(member.name()).awaitReady();
     }
 

@@ -2,6 +2,7 @@ package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.WriteLoad;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +52,7 @@ abstract class RelayInterop extends EtcdInterop {
     void shouldLoseNothingWhenARelayIsKilledUnderLoad() {
         cluster.members().forEach(audit::breaks);
         Relay relay = cluster.topology().relays().get(0);
-        try (Load load = Load.start(cluster, cluster.members(), ledger, "relay-killed")) {
+        try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "relay-killed")) {
             awaitPuts(load, 500);
             relay.process().kill();
             relay.restart();

@@ -23,7 +23,7 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 /** A follower with a transport of its own, in etcd's dialect, mounted on a server of its own. */
 public final class EmbeddedFollower extends FollowerMember {
     /**
-     * etcd listens before it answers; on a busy machine more than a second before. A dial that is given up meanwhile is in
+     * etcd listens before it responds; on a busy machine more than a second before. A dial that is given up meanwhile is in
      * etcd's log as a broken stream or a rejected connection, and tests look for those.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -94,7 +94,7 @@ public final class EmbeddedFollower extends FollowerMember {
     }
 
     @Override
-    void takeDatabase(Message snapshot) {
+    void takeSnapshotData(Message snapshot) {
         throw new IllegalStateException("tests leave it no need of a snapshot");
     }
 

@@ -32,8 +32,8 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     /** Sends a message to the member in its {@code to} field, or drops it. */
     abstract void send(Message message);
 
-    /** Takes the database that came with a snapshot, before the follower takes the snapshot. */
-    abstract void takeDatabase(Message snapshot);
+    /** Takes the data that came with a snapshot, before the follower takes the snapshot. */
+    abstract void takeSnapshotData(Message snapshot);
 
     public MemberId id() {
         return id;
@@ -93,7 +93,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     public CompletionStage<Void> process(Message message) {
         try {
             if (message.getType() == MessageType.MsgSnap) {
-                takeDatabase(message);
+                takeSnapshotData(message);
                 store.clear();
             }
             follower.step(message).ifPresent(this::send);

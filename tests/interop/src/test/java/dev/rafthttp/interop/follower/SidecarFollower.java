@@ -19,17 +19,17 @@ public final class SidecarFollower extends FollowerMember {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final SidecarClient client;
-    private final Path database;
+    private final Path snapshotData;
 
     /**
      * Makes it; nothing runs before {@link #start}.
      *
      * @param sidecar the address at which the sidecar listens for its node
-     * @param database the file for the database of the newest snapshot
+     * @param snapshotData the file for the data of the newest snapshot
      */
-    public SidecarFollower(String name, Founders founders, URI sidecar, Path database) {
+    public SidecarFollower(String name, Founders founders, URI sidecar, Path snapshotData) {
         super(founders.id(name));
-        this.database = database;
+        this.snapshotData = snapshotData;
         client = SidecarClient.builder(sidecar, id(), founders.cluster(), this).build();
     }
 
@@ -45,10 +45,10 @@ public final class SidecarFollower extends FollowerMember {
     }
 
     @Override
-    void takeDatabase(Message snapshot) {
+    void takeSnapshotData(Message snapshot) {
         SnapshotMetadata of = snapshot.getSnapshot().getMetadata();
         try (InputStream arrived = client.readSnapshot(of.getTerm(), of.getIndex())) {
-            Files.copy(arrived, database, StandardCopyOption.REPLACE_EXISTING);
+            Files.copy(arrived, snapshotData, StandardCopyOption.REPLACE_EXISTING);
             client.deleteSnapshot(of.getTerm(), of.getIndex());
         } catch (IOException e) {
             throw new UncheckedIOException(e);

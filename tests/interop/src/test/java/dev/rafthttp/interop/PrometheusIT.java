@@ -2,12 +2,13 @@ package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
  * A real Prometheus reads the metrics of a relay between real etcd members and of two sidecars. It has the alerts of
  * docs/prometheus, and is asked everything that the board in docs/grafana asks.
  */
-class PrometheusTest {
+@Tag("etcd")
+class PrometheusIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final Path BOARD = Checkout.resolve("docs/grafana/rafthttp.json");
 
@@ -44,9 +47,8 @@ class PrometheusTest {
 
     @BeforeEach
     void findPrograms() {
-        assumeTrue(
-                Commands.isOnPath("prometheus") && Commands.isOnPath("promtool"),
-                "SKIPPED: prometheus or promtool is not on the PATH; Debian's prometheus has both");
+        Command.find("prometheus");
+        Command.find("promtool");
         release = EtcdRelease.forTests();
     }
 
@@ -59,7 +61,7 @@ class PrometheusTest {
                 "--peer=b=" + peerB,
                 "--listen-node=" + node,
                 "--state-dir=" + Folders.made(folder.resolve("sidecar-" + id)));
-        return new ChildProcess(Jvm.rafthttp(options).words(), folder.resolve("sidecar-" + id + ".log"));
+        return Jvm.rafthttp(options).start(folder.resolve("sidecar-" + id + ".log"));
     }
 
     /** Whether an alert fires for one member about another. */
@@ -89,7 +91,9 @@ class PrometheusTest {
                 .body();
         assertThat(text).contains("etcd_network_active_peers");
         Path metrics = Files.writeString(folder.resolve("metrics"), text);
-        assertThat(Commands.run(PATIENCE, "bash", "-c", "promtool check metrics <\"$0\" 2>&1", metrics.toString()))
+        assertThat(Command.of("bash", "-c", "promtool check metrics <\"$0\" 2>&1", metrics.toString())
+                        .timeout(PATIENCE)
+                        .check())
                 .isEmpty();
     }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A member in Java among etcd's, over plain HTTP. */
-class JavaMemberTest extends JavaMemberInterop<EmbeddedFollower> {
+class JavaMemberIT extends JavaMemberInterop<EmbeddedFollower> {
     @Override
     Optional<PeerTls> tls(String name) {
         return Optional.empty();

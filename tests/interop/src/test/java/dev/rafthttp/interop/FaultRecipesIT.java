@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.testkit.AcknowledgedWrites;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,11 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
  * acknowledged put is lost, all members agree, and no promise of Raft was broken.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class FaultRecipesTest {
+@Tag("etcd")
+class FaultRecipesIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String EACH = "{\"action\":\"%s\",\"types\":[\"%s\"]%s}";
 
-    private final Ledger ledger = new Ledger();
+    private final AcknowledgedWrites written = new AcknowledgedWrites();
     private EtcdRelease release;
     private EtcdCluster cluster;
     private Relay relay;
@@ -48,7 +51,7 @@ class FaultRecipesTest {
         relay.makeFaults();
         cluster.awaitHealthy();
         cluster.assertSameHash();
-        ledger.assertKept(cluster.client(cluster.members().get(0)));
+        Puts.assertKept(written, cluster.client(cluster.members().get(0)));
         JsonObject safety = relay.safety();
         assertThat(safety.get("messages").getAsLong()).isPositive();
         assertThat(safety.getAsJsonArray("violations")).isEmpty();
@@ -76,7 +79,7 @@ class FaultRecipesTest {
         relay.makeFaults(lostFrom(leader));
 
         cluster.leaderOtherThan(leader);
-        Load.put(cluster, others(leader), ledger, "not-heard", 100, 64);
+        Puts.complete(cluster, others(leader), written, "not-heard", 100, 64);
     }
 
     @Test
@@ -86,7 +89,7 @@ class FaultRecipesTest {
         relay.makeFaults(lostFrom(leader), lostTo(leader));
 
         cluster.leaderOtherThan(leader);
-        Load.put(cluster, others(leader), ledger, "cut-off", 100, 64);
+        Puts.complete(cluster, others(leader), written, "cut-off", 100, 64);
     }
 
     @Test
@@ -103,7 +106,7 @@ class FaultRecipesTest {
         EtcdMember follower = cluster.followers().get(0);
         relay.makeFaults("{\"action\":\"drop\",\"types\":[\"MsgApp\"],\"to\":\"" + follower.name() + "\"}");
 
-        Load.put(cluster, others(follower), ledger, "missed", 200, 64);
+        Puts.complete(cluster, others(follower), written, "missed", 200, 64);
 
         assertThat(relay.faultsMade()).isPositive();
     }
@@ -113,7 +116,7 @@ class FaultRecipesTest {
         EtcdMember follower = cluster.followers().get(0);
         relay.makeFaults("{\"action\":\"throttle\",\"bytesPerSecond\":20000,\"to\":\"" + follower.name() + "\"}");
 
-        Load.put(cluster, others(follower), ledger, "slow", 200, 1_000);
+        Puts.complete(cluster, others(follower), written, "slow", 200, 1_000);
 
         assertThat(relay.faultsMade()).isPositive();
     }
@@ -128,7 +131,7 @@ class FaultRecipesTest {
         await("votes that are lost").atMost(PATIENCE).until(() -> relay.faultsMade() >= 3);
 
         relay.makeFaults();
-        Load.put(cluster, others(leader), ledger, "votes", 100, 64);
+        Puts.complete(cluster, others(leader), written, "votes", 100, 64);
         leader.restart();
     }
 
@@ -138,7 +141,7 @@ class FaultRecipesTest {
                 EACH.formatted("duplicate", "MsgApp", ",\"probability\":0.3"),
                 EACH.formatted("reorder", "MsgApp", ",\"probability\":0.3"));
 
-        Load.put(cluster, cluster.members(), ledger, "reordered", 500, 64);
+        Puts.complete(cluster, cluster.members(), written, "reordered", 500, 64);
 
         assertThat(relay.faultsMade()).isPositive();
     }
@@ -148,7 +151,7 @@ class FaultRecipesTest {
         EtcdMember follower = cluster.followers().get(0);
         relay.makeFaults("{\"action\":\"cut\",\"probability\":0.05,\"to\":\"" + follower.name() + "\"}");
 
-        Load.put(cluster, others(follower), ledger, "cut", 300, 64);
+        Puts.complete(cluster, others(follower), written, "cut", 300, 64);
 
         assertThat(relay.faultsMade()).isPositive();
     }

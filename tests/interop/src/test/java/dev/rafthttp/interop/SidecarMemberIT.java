@@ -8,6 +8,8 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.interop.follower.Founders;
 import dev.rafthttp.interop.follower.SidecarFollower;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.tls.PeerTls;
@@ -18,10 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member behind a sidecar among etcd's. The sidecar speaks etcd's dialect, and its node follows and votes. */
-class SidecarMemberTest extends JavaMemberInterop<SidecarFollower> {
+@Tag("etcd")
+class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     /** Together more entries than the 5,000 that a leader keeps for a follower that is behind. */
@@ -57,15 +61,15 @@ class SidecarMemberTest extends JavaMemberInterop<SidecarFollower> {
         options.addAll(founders.options());
         command = Jvm.rafthttp(options).words();
         startSidecar();
-        return new SidecarFollower(name, founders, node, database());
+        return new SidecarFollower(name, founders, node, snapshotData());
     }
 
-    private Path database() {
+    private Path snapshotData() {
         return folder.resolve("received.db");
     }
 
     private void startSidecar() {
-        sidecars.add(new ChildProcess(command, folder.resolve("sidecar.log")));
+        sidecars.add(Command.of(command).start(folder.resolve("sidecar.log")));
     }
 
     @AfterEach
@@ -91,7 +95,7 @@ class SidecarMemberTest extends JavaMemberInterop<SidecarFollower> {
         }
         startSidecar();
         await("a snapshot").atMost(PATIENCE).until(() -> java.taken().contains(MessageType.MsgSnap));
-        assertThat(revisionOf(database())).isEqualTo(revision(leader));
+        assertThat(revisionOf(snapshotData())).isEqualTo(revision(leader));
         forgetPuts();
 
         EtcdMember killed = leader();
@@ -107,10 +111,12 @@ class SidecarMemberTest extends JavaMemberInterop<SidecarFollower> {
         assertThat(complaints()).allMatch(ofTheBreak::hold);
     }
 
-    /** The revision of a database, which etcd's own tool reads whole. */
-    private long revisionOf(Path database) {
-        JsonObject status = JsonParser.parseString(Commands.run(
-                        PATIENCE, release.restorer(), "snapshot", "status", database.toString(), "--write-out=json"))
+    /** The revision of snapshot data, which etcd's own tool reads whole. */
+    private long revisionOf(Path snapshotData) {
+        JsonObject status = JsonParser.parseString(Command.of(
+                                release.restorer(), "snapshot", "status", snapshotData.toString(), "--write-out=json")
+                        .timeout(PATIENCE)
+                        .check())
                 .getAsJsonObject();
         return status.get("revision").getAsLong();
     }

@@ -1,8 +1,11 @@
 package dev.rafthttp.interop;
 
+import org.junit.jupiter.api.Tag;
+
 /** The reference: what holds without a relay. */
-class DirectEtcdTest extends EtcdInterop {
-    DirectEtcdTest() {
+@Tag("etcd")
+class DirectEtcdIT extends EtcdInterop {
+    DirectEtcdIT() {
         super(Topology.Form.DIRECT);
     }
 }

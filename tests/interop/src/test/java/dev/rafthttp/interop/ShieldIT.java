@@ -15,11 +15,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What one member sends can end the process of an etcd that reads it, and does not get past a relay. */
-class ShieldTest {
+@Tag("etcd")
+class ShieldIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     /** An AppEntries frame of more entries than fit into any memory. */
@@ -108,7 +110,7 @@ class ShieldTest {
                                     .toString()
                                     .contains("\"malformed\""));
         }
-        assertWell(cluster);
+        assertHealthy(cluster);
     }
 
     /** A snapshot that announces a message of 1 TiB, asked for in each way that etcd would understand. */
@@ -116,10 +118,10 @@ class ShieldTest {
         URI frontend = cluster.member("a").urls().frontend();
         for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
             try (Socket socket = new Socket(frontend.getHost(), frontend.getPort())) {
-                String head = line + " HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\nX-Server-From: "
+                String headers = line + " HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\nX-Server-From: "
                         + from + "\r\nX-Server-Version: " + release.clusterVersion()
                         + "\r\nX-Etcd-Cluster-ID: " + id + "\r\n\r\n";
-                socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+                socket.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
                 socket.getOutputStream()
                         .write(ByteBuffer.allocate(8).putLong(1L << 40).array());
                 assertThat(socket.getInputStream().readNBytes(11))
@@ -128,7 +130,7 @@ class ShieldTest {
                         .isEqualTo("HTTP/1.1 40");
             }
         }
-        assertWell(cluster);
+        assertHealthy(cluster);
     }
 
     private void assertSurvive(EtcdCluster cluster, EtcdMember evil, String version, String id, byte[] stream)
@@ -136,10 +138,10 @@ class ShieldTest {
         try (EvilMember member = new EvilMember(evil.urls().real(), version, id, stream)) {
             await().atMost(PATIENCE).until(() -> member.served() >= 2);
         }
-        assertWell(cluster);
+        assertHealthy(cluster);
     }
 
-    private static void assertWell(EtcdCluster cluster) {
+    private static void assertHealthy(EtcdCluster cluster) {
         assertThat(others(cluster)).allMatch(each -> each.process().isAlive());
         // If the member that was killed was the leader, the first write may come before the election.
         await().atMost(PATIENCE)

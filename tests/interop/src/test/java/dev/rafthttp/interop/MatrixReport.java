@@ -7,26 +7,27 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The part of docs/compatibility.md that is made from the results of {@link Matrix}. */
-final class MatrixPage {
-    // Not HTML comments, which are directives for the test that runs the commands of the pages.
+final class MatrixReport {
+    // Not HTML comments, which are directives for the test that runs the commands of the docs.
     private static final String BEGIN = "[//]: # (results, written by .ci/etcd-matrix)\n\n";
     private static final String END = "[//]: # (end of results)\n";
 
-    private MatrixPage() {}
+    private MatrixReport() {}
 
     /**
-     * Replaces the results in the page. A cell without a result gets a row that says so.
+     * Replaces the results in the document. A cell without a result gets a row that says so.
      *
      * @param results by the names of the cells
-     * @throws IllegalArgumentException if the page has no place for them
+     * @throws IllegalArgumentException if the document has no place for them
      */
-    static String withResults(String page, List<MatrixPlan> plans, Map<String, MatrixCell.Result> results) {
-        int begin = page.indexOf(BEGIN);
-        int end = page.indexOf(END);
+    static String withResults(String document, List<MatrixPlan> plans, Map<String, MatrixCell.Result> results) {
+        int begin = document.indexOf(BEGIN);
+        int end = document.indexOf(END);
         if (begin < 0 || end < begin) {
-            throw new IllegalArgumentException("the page has no place for results, between the lines\n" + BEGIN + END);
+            throw new IllegalArgumentException(
+                    "the document has no place for results, between the lines\n" + BEGIN + END);
         }
-        StringBuilder said = new StringBuilder(page.substring(0, begin + BEGIN.length()));
+        StringBuilder said = new StringBuilder(document.substring(0, begin + BEGIN.length()));
         for (MatrixPlan.Kind kind : MatrixPlan.Kind.values()) {
             List<MatrixPlan> those =
                     plans.stream().filter(plan -> plan.kind() == kind).toList();
@@ -37,12 +38,12 @@ final class MatrixPage {
                     .orElse(List.of());
             said.append("### ").append(kind.title()).append("\n");
             steps.forEach(step -> said.append("- ").append(step).append('\n'));
-            said.append("\n| etcd | relays | date | acknowledged puts | judged operations | result |\n")
+            said.append("\n| etcd | relays | date | acknowledged puts | checked operations | result |\n")
                     .append("|---|---|---|---|---|---|\n");
             those.forEach(plan -> said.append(row(plan, results.get(plan.name()), steps)));
             said.append("\n");
         }
-        return said.append(page.substring(end)).toString();
+        return said.append(document.substring(end)).toString();
     }
 
     private static String row(MatrixPlan plan, MatrixCell.Result result, List<String> steps) {

@@ -1,7 +1,7 @@
 package dev.rafthttp.interop;
 
-import static org.awaitility.Awaitility.await;
-
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.WriteLoad;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
@@ -23,15 +23,15 @@ import org.junit.jupiter.api.io.TempDir;
  * healthy and agree, no acknowledged put is lost, and etcd complains of nothing but what the scenario broke. After a
  * scenario that fails the next one gets a cluster of its own: the old one may be without a member, or have one too many.
  */
-@ExtendWith(InteropTest.Verdicts.class)
+@ExtendWith(ClusterScenarios.FailureTracker.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-abstract class InteropTest {
+abstract class ClusterScenarios {
     static final Duration PATIENCE = Duration.ofMinutes(3);
 
     final Topology.Form form;
     EtcdRelease release;
-    Ledger ledger = new Ledger();
+    AcknowledgedWrites written = new AcknowledgedWrites();
     EtcdCluster cluster;
     LogAudit audit;
     Path folder;
@@ -39,7 +39,7 @@ abstract class InteropTest {
     private int started;
 
     /** Tells a class's instance which of its scenarios failed, be it in itself or in what must hold after it. */
-    static final class Verdicts implements AfterTestExecutionCallback, TestWatcher {
+    static final class FailureTracker implements AfterTestExecutionCallback, TestWatcher {
         @Override
         public void afterTestExecution(ExtensionContext context) {
             if (context.getExecutionException().isPresent()) {
@@ -53,11 +53,11 @@ abstract class InteropTest {
         }
 
         private static void spoil(ExtensionContext context) {
-            ((InteropTest) context.getRequiredTestInstance()).spoiled = true;
+            ((ClusterScenarios) context.getRequiredTestInstance()).spoiled = true;
         }
     }
 
-    InteropTest(Topology.Form form) {
+    ClusterScenarios(Topology.Form form) {
         this.form = form;
     }
 
@@ -69,7 +69,7 @@ abstract class InteropTest {
     }
 
     private void newCluster() {
-        ledger = new Ledger();
+        written = new AcknowledgedWrites();
         // A leader keeps 5,000 entries beyond its last snapshot; a small count makes it take one often enough to
         // matter.
         cluster = EtcdCluster.start(release, form, folder.resolve("cluster-" + ++started), "--snapshot-count=100");
@@ -96,7 +96,7 @@ abstract class InteropTest {
         }
         cluster.awaitHealthy();
         cluster.assertSameHash();
-        ledger.assertKept(cluster.client(cluster.members().get(0)));
+        Puts.assertKept(written, cluster.client(cluster.members().get(0)));
         audit.assertAllExplained();
     }
 
@@ -114,8 +114,7 @@ abstract class InteropTest {
         return spoiled;
     }
 
-    static void awaitPuts(Load load, int more) {
-        long target = load.acknowledged() + more;
-        await(more + " more acknowledged puts").atMost(PATIENCE).until(() -> load.acknowledged() >= target);
+    static void awaitPuts(WriteLoad load, int more) {
+        load.awaitMore(more, PATIENCE);
     }
 }

@@ -1,8 +1,11 @@
 package dev.rafthttp.interop;
 
+import org.junit.jupiter.api.Tag;
+
 /** One relay in front of the whole cluster. */
-class OneRelayEtcdTest extends RelayInterop {
-    OneRelayEtcdTest() {
+@Tag("etcd")
+class OneRelayEtcdIT extends RelayInterop {
+    OneRelayEtcdIT() {
         super(Topology.Form.ONE_RELAY);
     }
 }

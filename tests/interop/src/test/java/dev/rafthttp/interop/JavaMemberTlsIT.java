@@ -17,10 +17,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member in Java among etcd's, each of which shows a certificate and asks for the others'. */
-class JavaMemberTlsTest extends JavaMemberInterop<EmbeddedFollower> {
+@Tag("etcd")
+class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
     /**
      * A connection that etcd refused, or that ended during its handshake. A handshake that took too long may be the fault of a busy
      * machine: etcd waits 10 s for it since 3.5.33, 3.6.14 and 3.7.1.

@@ -1,0 +1,153 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.WriteLoad;
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KV;
+import io.etcd.jetcd.KeyValue;
+import io.etcd.jetcd.kv.GetResponse;
+import io.etcd.jetcd.options.GetOption;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Runs a {@link WriteLoad} against etcd members, and checks that they keep what they have acknowledged. */
+final class Puts {
+    /** A put that got no response for so long, as from a member that was killed, is given up, and its key with it. */
+    private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(3);
+
+    /** How long a put may take that has to be acknowledged: on a busy machine seconds. */
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    /** Per member. */
+    private static final int WRITERS = 16;
+
+    /** Per member, of puts that only have to be done soon: each waits for a disk, and the disk takes many at once. */
+    private static final int WRITERS_THAT_FINISH = 48;
+
+    /** Per member, of puts that have to be acknowledged: etcd gives up a put that it could not commit within 7 s. */
+    private static final int BYTES_AT_ONCE = 4 << 20;
+
+    /** Between the puts of a background writer. Without it the writers would take the processor from the test. */
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    private static final int PAGE = 1_000;
+    private static final int TIMEOUT_SECONDS = 60;
+
+    private final AcknowledgedWrites written;
+    private final String prefix;
+    private final String padding;
+    private final Duration timeout;
+
+    private Puts(AcknowledgedWrites written, String prefix, int valueSize, Duration timeout) {
+        this.written = written;
+        this.prefix = prefix;
+        this.padding = "x".repeat(valueSize);
+        this.timeout = timeout;
+    }
+
+    /** Puts {@code count} keys through these members, and returns when all were acknowledged. */
+    static void complete(
+            EtcdCluster cluster,
+            List<EtcdMember> through,
+            AcknowledgedWrites written,
+            String prefix,
+            int count,
+            int valueSize) {
+        int writers = Math.min(WRITERS_THAT_FINISH, Math.max(1, BYTES_AT_ONCE / valueSize));
+        WriteLoad.complete(new Puts(written, prefix, valueSize, PATIENCE).clients(cluster, through, writers), count);
+    }
+
+    /** Puts small values through these members until it is closed. */
+    static WriteLoad start(EtcdCluster cluster, List<EtcdMember> through, AcknowledgedWrites written, String prefix) {
+        return WriteLoad.start(new Puts(written, prefix, 64, GIVEN_UP_AFTER).clients(cluster, through, WRITERS), PAUSE);
+    }
+
+    private List<WriteLoad.Client> clients(EtcdCluster cluster, List<EtcdMember> through, int perMember) {
+        List<WriteLoad.Client> clients = new ArrayList<>();
+        for (EtcdMember member : through) {
+            KV kv = cluster.client(member).getKVClient();
+            for (int i = 0; i < perMember; i++) {
+                clients.add(number -> put(kv, number));
+            }
+        }
+        return clients;
+    }
+
+    private void put(KV kv, long number) throws IOException, InterruptedException {
+        String key = "%s/%08d".formatted(prefix, number);
+        String value = number + padding;
+        try {
+            kv.put(bytes(key), bytes(value)).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(key + " was not acknowledged", e);
+        }
+        written.add(key, value);
+    }
+
+    private static ByteSequence bytes(String text) {
+        return ByteSequence.from(text, StandardCharsets.UTF_8);
+    }
+
+    /** Reads every key back through the client; what was not acknowledged may be there too. */
+    static void assertKept(AcknowledgedWrites written, Client client) {
+        assertThat(written.lostIn(readAll(client)))
+                .as("acknowledged keys, of %s, that are lost or changed", written.size())
+                .isEmpty();
+    }
+
+    private static Map<String, String> readAll(Client client) {
+        Map<String, String> stored = new HashMap<>();
+        ByteSequence from = ByteSequence.from(new byte[] {0});
+        int limit = PAGE;
+        while (true) {
+            GetResponse page;
+            try {
+                page = get(client, from, limit);
+            } catch (IllegalStateException e) {
+                if (limit == 1) {
+                    throw e;
+                }
+                // Perhaps the values are so large that the page exceeds the client's limit.
+                limit = 1;
+                continue;
+            }
+            limit = Math.min(PAGE, 2 * limit);
+            for (KeyValue pair : page.getKvs()) {
+                stored.put(
+                        pair.getKey().toString(StandardCharsets.UTF_8),
+                        pair.getValue().toString(StandardCharsets.UTF_8));
+            }
+            if (!page.isMore()) {
+                return stored;
+            }
+            from = page.getKvs().get(page.getKvs().size() - 1).getKey().concat(ByteSequence.from(new byte[] {0}));
+        }
+    }
+
+    private static GetResponse get(Client client, ByteSequence from, int limit) {
+        // A range end of one zero byte means: to the last key there is.
+        GetOption option = GetOption.builder()
+                .withRange(ByteSequence.from(new byte[] {0}))
+                .withLimit(limit)
+                .build();
+        try {
+            return client.getKVClient().get(from, option).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IllegalStateException("cannot read the keys from " + from + " on", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while reading back", e);
+        }
+    }
+}
