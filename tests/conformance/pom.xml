@@ -50,7 +50,7 @@
     <resources>
       <resource>
         <!-- The captures that the codecs' tests have, without those that are large. -->
-        <directory>../../rafthttp-core/src/test/resources</directory>
+        <directory>${maven.multiModuleProjectDirectory}/rafthttp-core/src/test/resources</directory>
         <includes>
           <include>golden*/**</include>
         </includes>

@@ -26,12 +26,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "rafthttp-conformance",
         description = {
-            "Starts an implementation of etcd's peer protocol as a member of a cluster of three, plays the other"
+            "Starts an implementation of etcd's peer protocol as a member of a cluster of three, simulates the other"
                     + " members on loopback, and tries the rules of the protocol one by one.",
             "",
             "In COMMAND, these placeholders are replaced: {port}, {url}, {member}, {peer}, {peer-url}, {other},"
                     + " {other-url}, {cluster}, {token}, {initial-cluster}, {dir}, {client-url}; {node-url} of a sidecar,"
-                    + " whose node is then played too; {targets} of a relay."
+                    + " whose node is then simulated too; {targets} of a relay."
         },
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {"0:no case failed", "1:a case failed, or the implementation did not start", "2:a wrong option"})
@@ -98,11 +98,11 @@ final class ConformanceCommand implements Callable<Integer> {
         if (command.isEmpty()) {
             throw wrong("there is no command that starts an implementation: give one after --");
         }
-        Fixture scene = scene();
+        Fixture fixture = fixture();
         Dialect spoken = dialect();
         Report done = keep == null
-                ? runInTemporaryFolder(cases, scene, spoken)
-                : run(cases, scene, spoken, Files.createDirectories(keep));
+                ? runInTemporaryFolder(cases, fixture, spoken)
+                : run(cases, fixture, spoken, Files.createDirectories(keep));
         if (report != null) {
             done.write(report);
         }
@@ -115,19 +115,19 @@ final class ConformanceCommand implements Callable<Integer> {
         return done.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    private Report runInTemporaryFolder(List<Case> cases, Fixture scene, Dialect spoken)
+    private Report runInTemporaryFolder(List<Case> cases, Fixture fixture, Dialect spoken)
             throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("rafthttp-conformance");
         try {
-            return run(cases, scene, spoken, folder);
+            return run(cases, fixture, spoken, folder);
         } finally {
             Folders.delete(folder);
         }
     }
 
-    private Report run(List<Case> cases, Fixture scene, Dialect spoken, Path folder)
+    private Report run(List<Case> cases, Fixture fixture, Dialect spoken, Path folder)
             throws IOException, InterruptedException {
-        try (Subject subject = new Subject(scene, spoken, folder, patience)) {
+        try (Subject subject = new Subject(fixture, spoken, folder, patience)) {
             List<Result> results = new Suite(subject, patience > 1).run(cases, this::print);
             String date = LocalDate.now(ZoneOffset.UTC).toString();
             return new Report(name.isEmpty() ? command.get(0) : name, dialect, date, results);
@@ -149,7 +149,7 @@ final class ConformanceCommand implements Callable<Integer> {
         };
     }
 
-    private Fixture scene() {
+    private Fixture fixture() {
         try {
             return new Fixture(command);
         } catch (IllegalArgumentException unknownPlaceholder) {

@@ -22,7 +22,7 @@ public final class Main {
     /** Runs a command line to its end; returns the exit status. */
     static int run(String[] args, PrintStream out, PrintStream err) {
         CommandLine commandLine = new CommandLine(new ConformanceCommand(out))
-                .addSubcommand(new PageCommand())
+                .addSubcommand(new DocumentCommand())
                 .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
                 .setParameterExceptionHandler((wrong, ignored) -> {
                     err.println("rafthttp-conformance: " + wrong.getMessage());

@@ -13,7 +13,7 @@ import java.util.List;
  *
  * @param name of the implementation, with its version
  * @param dialect that was spoken
- * @param date on which the kit ran, {@code 2026-12-18}
+ * @param date on which the suite ran, {@code 2026-12-18}
  */
 record Report(String name, String dialect, String date, List<Result> results) {
     private static final Gson GSON =

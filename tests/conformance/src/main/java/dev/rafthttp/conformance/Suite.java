@@ -44,23 +44,23 @@ final class Suite {
             return Result.of(tried, Outcome.SKIPPED, "the implementation " + hindrance.get());
         }
         subject.forget();
-        Result result = judge(tried);
+        Result result = check(tried);
         if (result.outcome() == Outcome.FAILED && isBusy && subject.isAlive()) {
-            // If the machine has held the kit up for 1.5 s, the kit itself has broken a rule.
+            // If the machine has held the suite up for 1.5 s, the suite itself has broken a rule.
             subject.settle();
-            result = judge(tried);
+            result = check(tried);
         }
         Optional<String> end = subject.reviveIfDead();
         return end.isPresent() ? Result.of(tried, Outcome.ENDED, end.get()) : result;
     }
 
-    private Result judge(Case tried) throws InterruptedException {
+    private Result check(Case tried) throws InterruptedException {
         try {
             return Result.of(tried, Outcome.PASSED, tried.script().run(subject));
         } catch (BrokenRuleException e) {
             return Result.of(tried, Outcome.FAILED, brief(String.valueOf(e.getMessage())));
         } catch (IOException e) {
-            // The implementation closes a connection, or does not answer, where a response is due.
+            // The implementation closes a connection, or does not respond, where a response is due.
             String reason = e.getMessage();
             return Result.of(tried, Outcome.FAILED, reason == null ? "the connection ended" : brief(reason));
         }

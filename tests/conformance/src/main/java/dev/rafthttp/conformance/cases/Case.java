@@ -11,13 +11,13 @@ import java.util.Optional;
  *
  * @param id {@code group.case}; it never changes
  * @param rule of the protocol, in a sentence
- * @param sent what the kit does
+ * @param sent what the suite does
  * @param expected what must happen
  * @param script does it
  * @param needs what the implementation must have; otherwise the case is not run
  */
 public record Case(String id, String rule, String sent, String expected, Script script, List<Need> needs) {
-    /** Does what a case is about, and judges what happens. */
+    /** Does what a case is about, and checks what happens. */
     @FunctionalInterface
     public interface Script {
         /**
@@ -25,7 +25,7 @@ public record Case(String id, String rule, String sent, String expected, Script 
          *
          * @return what happened, in a few words
          * @throws BrokenRuleException if it is not what must happen
-         * @throws IOException if the implementation closes a connection that it must not, or does not answer
+         * @throws IOException if the implementation closes a connection that it must not, or does not respond
          */
         String run(Subject subject) throws BrokenRuleException, IOException, InterruptedException;
     }

@@ -9,8 +9,8 @@ public final class Cases {
 
     public static List<Case> all() {
         return Stream.of(
-                        OwnAnswers.all(),
-                        Heads.all(),
+                        OwnResponses.all(),
+                        RequestHeaders.all(),
                         Streams.all(),
                         MsgAppFrames.all(),
                         MessageFrames.all(),

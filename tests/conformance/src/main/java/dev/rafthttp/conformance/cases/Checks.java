@@ -4,10 +4,10 @@ import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.member.Taken;
-import dev.rafthttp.conformance.wire.Answer;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,18 +28,18 @@ final class Checks {
     private Checks() {}
 
     /** Sends a request, and expects a status and a body that begins with these words. */
-    static Script responses(Function<Subject, Request> request, Bytes body, int status, String words) {
+    static Script responds(Function<Subject, Request> request, Bytes body, int status, String words) {
         return subject -> {
             byte[] bytes = body.apply(subject);
-            Request head = request.apply(subject);
+            Request headers = request.apply(subject);
             if (bytes.length > 0) {
-                head.with(Request.LENGTH, Integer.toString(bytes.length));
+                headers.with(Request.LENGTH, Integer.toString(bytes.length));
             }
-            return expect(subject.ask(head, bytes), status, words);
+            return expect(subject.ask(headers, bytes), status, words);
         };
     }
 
-    static String expect(Answer response, int status, String words) throws BrokenRuleException {
+    static String expect(Response response, int status, String words) throws BrokenRuleException {
         if (response.status() != status || !response.text().startsWith(words)) {
             throw new BrokenRuleException(response.toString());
         }

@@ -120,19 +120,19 @@ final class MsgAppFrames {
                         LENGTHS,
                         "an entry of 2^63 bytes",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.join(Frames.appEntriesHead(1), Frames.u64(FAR)))),
+                        Checks.ends(MSGAPP, ignored -> Frames.join(Frames.appEntriesHeader(1), Frames.u64(FAR)))),
                 Case.of(
                         "msgapp.count",
                         LENGTHS,
                         "an AppEntries frame of 2^60 entries",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.appEntriesHead(1L << 60))),
+                        Checks.ends(MSGAPP, ignored -> Frames.appEntriesHeader(1L << 60))),
                 Case.of(
                         "msgapp.count-negative",
                         LENGTHS,
                         "an AppEntries frame of 2^64 - 1 entries",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.appEntriesHead(-1))),
+                        Checks.ends(MSGAPP, ignored -> Frames.appEntriesHeader(-1))),
                 Case.of(
                         "msgapp.empty-entries",
                         "What decoding may cost is limited.",
@@ -141,7 +141,7 @@ final class MsgAppFrames {
                         Costs.of(
                                 MSGAPP,
                                 ignored -> Frames.join(
-                                        Frames.appEntriesHead(4_000_000), new byte[Long.BYTES * 4_000_001]))),
+                                        Frames.appEntriesHeader(4_000_000), new byte[Long.BYTES * 4_000_001]))),
                 Case.of(
                         "msgapp.unknown-fields",
                         "What decoding may cost is limited.",

@@ -10,7 +10,7 @@ public enum Need {
     ETCD("speaks the push dialect"),
     MEMBER("is a relay, and leaves this to the member"),
     MESSAGES("does not show what its Raft gets"),
-    NO_MAJORITY("asks a majority of its cluster for that, which the kit does not play"),
+    NO_MAJORITY("asks a majority of its cluster for that, which the suite does not simulate"),
     NODE("has no node that could send"),
     CAPTURED_IDS("cannot be told its ID"),
     REMOVAL("is a relay, and learns of removals from the members");

@@ -3,11 +3,11 @@ package dev.rafthttp.conformance.cases;
 import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.cases.Checks.Bytes;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.wire.Answer;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
 import java.io.IOException;
 import java.util.List;
 
@@ -48,7 +48,7 @@ final class Posts {
                         "Bodies are never encoded.",
                         "a message with `Content-Encoding: gzip`",
                         "415",
-                        Checks.responses(
+                        Checks.responds(
                                 post -> request(post).with("Content-Encoding", "gzip"),
                                 subject -> subject.heartbeat(subject.nextMark()).bytes(),
                                 415,
@@ -64,7 +64,7 @@ final class Posts {
                                 "")),
                 Case.of(
                         "post.two-lengths",
-                        "A head that can be read in two ways is refused.",
+                        "Headers that can be read in two ways are refused.",
                         "`Content-Length: 1` and `Content-Length: 2`",
                         "400",
                         subject -> Checks.expect(
@@ -83,7 +83,7 @@ final class Posts {
                         RULES,
                         "a MsgHeartbeat to another member",
                         "412 `to field mismatch`",
-                        Checks.responses(
+                        Checks.responds(
                                 Posts::request,
                                 subject -> heartbeat(
                                         subject,
@@ -94,9 +94,9 @@ final class Posts {
                 Case.of(
                         "post.other-from",
                         RULES,
-                        "a MsgHeartbeat from another member than the head says",
+                        "a MsgHeartbeat from another member than the headers say",
                         "404 `invalid from`",
-                        Checks.responses(
+                        Checks.responds(
                                 Posts::request,
                                 subject -> heartbeat(
                                         subject,
@@ -129,7 +129,7 @@ final class Posts {
     }
 
     private static Script refused(Bytes body, int status) {
-        return Checks.responses(post -> request(post).with(Request.LENGTH, "0"), body, status, "");
+        return Checks.responds(post -> request(post).with(Request.LENGTH, "0"), body, status, "");
     }
 
     private static byte[] heartbeat(Subject subject, long from, long to) {
@@ -142,7 +142,8 @@ final class Posts {
     private static String taken(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();
-        Answer response = subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
+        Response response =
+                subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
         Checks.expect(response, 204, "");
         subject.takenBefore(mark);
         return "204, and Raft got it";
@@ -172,7 +173,8 @@ final class Posts {
 
     private static String linkHeartbeat(Subject subject) throws IOException, BrokenRuleException {
         byte[] message = RaftMessage.of(MessageType.MsgHeartbeat, 0, 0).bytes();
-        Answer response = subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
+        Response response =
+                subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
         if (response.status() < 400 || response.status() > 499) {
             throw new BrokenRuleException(response.toString());
         }

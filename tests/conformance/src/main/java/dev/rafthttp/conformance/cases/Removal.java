@@ -36,7 +36,7 @@ final class Removal {
     }
 
     private static Script removed(Function<Subject, Request> request, Bytes body, int status, String words) {
-        Script asked = Checks.responses(request, body, status, words);
+        Script asked = Checks.responds(request, body, status, words);
         return subject -> {
             // Again, if the case before has ended the process.
             subject.raft().removeOther(subject.nextTerm());

@@ -5,7 +5,7 @@ import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.NodeRaft;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.FrameReader;
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
@@ -27,11 +27,11 @@ final class Sending {
     static List<Case> all() {
         return List.of(
                 Case.of(
-                        "send.head",
+                        "send.headers",
                         "Each request says who sends it to whom. A malformed version ends the etcd that reads it.",
-                        "nothing: the kit waits for the implementation to ask for a stream",
+                        "nothing: the suite waits for the implementation to ask for a stream",
                         "`X-Server-From`, `X-Raft-To`, `X-Etcd-Cluster-ID`, `X-PeerURLs` and well-formed versions",
-                        Sending::head,
+                        Sending::headers,
                         Need.ETCD,
                         Need.MEMBER),
                 Case.of(
@@ -50,18 +50,19 @@ final class Sending {
                         Need.NODE));
     }
 
-    private static String head(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
-        Head head = subject.requestForStream(StreamKind.MESSAGE);
-        boolean isComplete = head.field("x-server-from")
+    private static String headers(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+        Headers headers = subject.requestForStream(StreamKind.MESSAGE);
+        boolean isComplete = headers.field("x-server-from")
                         .equals(Long.toHexString(subject.ids().member()))
-                && head.field("x-raft-to").equals(Long.toHexString(subject.ids().peer()))
-                && head.field("x-etcd-cluster-id")
+                && headers.field("x-raft-to")
+                        .equals(Long.toHexString(subject.ids().peer()))
+                && headers.field("x-etcd-cluster-id")
                         .equals(Long.toHexString(subject.ids().cluster()))
-                && !head.field("x-peerurls").isEmpty()
-                && VERSION.matcher(head.field("x-server-version")).matches()
-                && VERSION.matcher(head.field("x-min-cluster-version")).matches();
+                && !headers.field("x-peerurls").isEmpty()
+                && VERSION.matcher(headers.field("x-server-version")).matches()
+                && VERSION.matcher(headers.field("x-min-cluster-version")).matches();
         if (!isComplete) {
-            throw new BrokenRuleException(head.toString());
+            throw new BrokenRuleException(headers.toString());
         }
         return "all of them";
     }
@@ -111,7 +112,7 @@ final class Sending {
             try (HttpConnection connection = subject.connection()) {
                 connection.send(subject.pull(StreamKind.MSGAPP));
                 FrameReader frames = new FrameReader(
-                        connection.body(connection.readHead()),
+                        connection.body(connection.readHeaders()),
                         StreamKind.MSGAPP,
                         subject.ids().member(),
                         subject.ids().peer());

@@ -1,25 +1,25 @@
 package dev.rafthttp.conformance.cases;
 
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.wire.Answer;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 
-/** Snapshots with their databases, by {@code POST /raft/snapshot}. */
+/** Snapshots with their data, by {@code POST /raft/snapshot}. */
 final class Snapshots {
-    private static final byte[] DATABASE = new byte[100_000];
+    private static final byte[] SNAPSHOT_DATA = new byte[100_000];
 
     private Snapshots() {}
 
-    /** What is posted before the database. */
+    /** What is posted before snapshot data. */
     private interface Opening extends Function<Subject, byte[]> {}
 
     static List<Case> all() {
@@ -27,21 +27,21 @@ final class Snapshots {
         String rules = "Only a MsgSnap from the sender to this member is taken.";
         return List.of(
                 Case.of(
-                        "snapshot.database",
-                        "204 says that the database is stored, and that Raft has taken the message.",
-                        "a MsgSnap and a database of 100,000 bytes",
+                        "snapshot.data",
+                        "204 says that snapshot data is stored, and that Raft has taken the message.",
+                        "a MsgSnap and snapshot data of 100,000 bytes",
                         "204, and Raft gets the MsgSnap",
-                        subject -> taken(subject, DATABASE)),
+                        subject -> taken(subject, SNAPSHOT_DATA)),
                 Case.of(
-                        "snapshot.empty-database",
-                        "The database goes to the end of the body.",
-                        "a MsgSnap and a database of 0 bytes",
+                        "snapshot.empty-data",
+                        "Snapshot data goes to the end of the body.",
+                        "a MsgSnap and snapshot data of 0 bytes",
                         "204, and Raft gets the MsgSnap",
                         subject -> taken(subject, Checks.NOTHING)),
                 Case.of(
                         "snapshot.cut",
                         "A chunked body without its last chunk is not complete.",
-                        "a MsgSnap and a database without the last chunk, and the end of the connection",
+                        "a MsgSnap and snapshot data without the last chunk, and the end of the connection",
                         "Raft does not get it",
                         Snapshots::cut),
                 refused(
@@ -74,7 +74,7 @@ final class Snapshots {
                                                 subject,
                                                 subject.ids().peer(),
                                                 subject.ids().other())),
-                                        DATABASE),
+                                        SNAPSHOT_DATA),
                                 412,
                                 "to field mismatch")));
     }
@@ -93,7 +93,7 @@ final class Snapshots {
         return snap(subject, subject.ids().peer(), subject.ids().member());
     }
 
-    /** Of an index that every member has committed, so that a real Raft does not load the database. */
+    /** Of an index that every member has committed, so that a real Raft does not load snapshot data. */
     private static byte[] snap(Subject subject, long from, long to) {
         return RaftMessage.of(MessageType.MsgSnap, from, to)
                 .term(subject.nextTerm())
@@ -112,10 +112,10 @@ final class Snapshots {
                 .with(Request.ENCODING, "chunked");
     }
 
-    private static Answer post(Subject subject, byte[] opening, byte[] database) throws IOException {
+    private static Response post(Subject subject, byte[] opening, byte[] data) throws IOException {
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject));
-            for (byte[] part : List.of(opening, database)) {
+            for (byte[] part : List.of(opening, data)) {
                 // An empty chunk is the end.
                 if (part.length > 0) {
                     connection.writeChunk(part);
@@ -126,10 +126,10 @@ final class Snapshots {
         }
     }
 
-    private static String taken(Subject subject, byte[] database)
+    private static String taken(Subject subject, byte[] data)
             throws IOException, BrokenRuleException, InterruptedException {
         byte[] message = snap(subject);
-        Checks.expect(post(subject, Frames.message(message), database), 204, "");
+        Checks.expect(post(subject, Frames.message(message), data), 204, "");
         if (!subject.raft().showsMessages()) {
             return "204";
         }
@@ -140,7 +140,7 @@ final class Snapshots {
     private static String cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject));
-            connection.writeChunk(Frames.join(Frames.message(snap(subject)), Arrays.copyOf(DATABASE, 1_000)));
+            connection.writeChunk(Frames.join(Frames.message(snap(subject)), Arrays.copyOf(SNAPSHOT_DATA, 1_000)));
         }
         Checks.expectNewStream(subject, StreamKind.MESSAGE);
         return "Raft did not get it";

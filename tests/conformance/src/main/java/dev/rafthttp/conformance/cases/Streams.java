@@ -3,7 +3,7 @@ package dev.rafthttp.conformance.cases;
 import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.EOFException;
@@ -30,7 +30,7 @@ final class Streams {
         return List.of(
                 Case.of(
                         "stream.accepted",
-                        "The response's head is sent at once, and says who answers.",
+                        "The response's headers are sent at once, and say who responds.",
                         "`GET /raft/stream/msgapp/{from}`",
                         "200 with `X-Server-Version` and `X-Etcd-Cluster-ID`",
                         Streams::accepted,
@@ -81,12 +81,12 @@ final class Streams {
         try (HttpConnection connection = subject.connection()) {
             connection.within(subject.limit(AT_ONCE));
             connection.send(subject.pullAsOther(StreamKind.MSGAPP));
-            Head head = connection.readHead();
+            Headers headers = connection.readHeaders();
             String cluster = Long.toHexString(subject.ids().cluster());
-            if (head.status() != 200
-                    || head.field("x-server-version").isEmpty()
-                    || !head.field("x-etcd-cluster-id").equals(cluster)) {
-                throw new BrokenRuleException(head.toString());
+            if (headers.status() != 200
+                    || headers.field("x-server-version").isEmpty()
+                    || !headers.field("x-etcd-cluster-id").equals(cluster)) {
+                throw new BrokenRuleException(headers.toString());
             }
             return "200 with both";
         }
@@ -96,12 +96,12 @@ final class Streams {
         return subject -> {
             try (HttpConnection connection = subject.connection()) {
                 connection.send(subject.pullAsOther(kind));
-                Head head = connection.readHead();
-                if (head.status() != 200) {
-                    throw new BrokenRuleException(head.start());
+                Headers headers = connection.readHeaders();
+                if (headers.status() != 200) {
+                    throw new BrokenRuleException(headers.start());
                 }
                 connection.within(subject.limit(DEAD));
-                InputStream body = connection.body(head);
+                InputStream body = connection.body(headers);
                 // A stream may begin with other messages, such as the request for a vote.
                 long start = System.nanoTime();
                 dev.rafthttp.conformance.wire.FrameReader frames = new dev.rafthttp.conformance.wire.FrameReader(
@@ -122,11 +122,11 @@ final class Streams {
         try (HttpConnection older = subject.connection();
                 HttpConnection newer = subject.connection()) {
             older.send(subject.pullAsOther(StreamKind.MSGAPP));
-            InputStream body = older.body(older.readHead());
-            // The head may come before the stream is in use.
+            InputStream body = older.body(older.readHeaders());
+            // The headers may come before the stream is in use.
             body.read();
             newer.send(subject.pullAsOther(StreamKind.MSGAPP));
-            Head response = newer.readHead();
+            Headers response = newer.readHeaders();
             if (response.status() != 200) {
                 throw new BrokenRuleException("the second request was answered " + response.start());
             }

@@ -8,7 +8,7 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 
-/** A stream on which the kit sends frames to the implementation, as a peer. Not for several threads. */
+/** A stream on which the suite sends frames to the implementation, as a peer. Not for several threads. */
 public abstract class Feed implements AutoCloseable {
     /** The push dialect requires a link heartbeat this often; etcd's dialect requires fewer. */
     private static final Duration IDLE = Duration.ofMillis(500);

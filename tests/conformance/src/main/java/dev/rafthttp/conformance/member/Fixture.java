@@ -1,30 +1,20 @@
 package dev.rafthttp.conformance.member;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
+import dev.rafthttp.testkit.FreeUrls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * The addresses and IDs of all members, for the placeholders of a command. All addresses are on loopback. The command
  * of a relay contains {@code {targets}}. The member then has a frontend, where the relay listens, and a target, where the
- * kit plays the member. Immutable.
+ * suite simulates the member. Immutable.
  */
 public final class Fixture {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
     private static final String TOKEN = "conformance";
-
-    /** Above the ports of this project's examples, and below those that systems give to outgoing connections. */
-    private static final int FIRST_PORT = 13_000;
-
-    private static final int LAST_PORT = 19_999;
 
     private final int port = freePort();
     private final int nodePort = freePort();
@@ -100,7 +90,7 @@ public final class Fixture {
         return "http://127.0.0.1:" + port;
     }
 
-    /** The URL by which the cluster knows the peer that the kit plays. */
+    /** The URL by which the cluster knows the peer that the suite simulates. */
     String peerUrl() {
         return url(isRelay ? peerFrontend : peerPort);
     }
@@ -113,12 +103,12 @@ public final class Fixture {
         return ids;
     }
 
-    /** Whether the implementation stands between members, all of which the kit plays. */
+    /** Whether the implementation stands between members, all of which the suite simulates. */
     public boolean isRelay() {
         return isRelay;
     }
 
-    /** Whether the implementation has its node in another process, which the kit plays. */
+    /** Whether the implementation has its node in another process, which the suite simulates. */
     boolean hasNode() {
         return names("node-url");
     }
@@ -133,17 +123,17 @@ public final class Fixture {
         return nodePort;
     }
 
-    /** Where the kit plays the peer. */
+    /** Where the suite simulates the peer. */
     int peerPort() {
         return peerPort;
     }
 
-    /** Where the kit plays the other member. */
+    /** Where the suite simulates the other member. */
     int otherPort() {
         return otherPort;
     }
 
-    /** Behind a relay, where the kit plays the member itself. */
+    /** Behind a relay, where the suite simulates the member itself. */
     int memberTarget() {
         return memberTarget;
     }
@@ -154,31 +144,6 @@ public final class Fixture {
     }
 
     private static int freePort() {
-        for (int tries = 0; tries < 100; tries++) {
-            int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT);
-            if (claim(port)) {
-                return port;
-            }
-        }
-        throw new IllegalStateException("no port from " + FIRST_PORT + " to " + LAST_PORT + " is free");
-    }
-
-    /**
-     * Takes a port for about a minute, so that no other search of any process finds it. A connection that is closed on this side first
-     * leaves the port in the state TIME_WAIT. Only a server that sets SO_REUSEADDR can have it then, as those of Java and Go do.
-     */
-    static boolean claim(int port) {
-        InetAddress loopback = InetAddress.getLoopbackAddress();
-        try (ServerSocket listener = new ServerSocket()) {
-            listener.setReuseAddress(false);
-            listener.bind(new InetSocketAddress(loopback, port), 1);
-            listener.setReuseAddress(true);
-            try (Socket client = new Socket(loopback, port);
-                    Socket closedFirst = listener.accept()) {
-                return closedFirst.isConnected() && client.isConnected();
-            }
-        } catch (IOException taken) {
-            return false;
-        }
+        return FreeUrls.next().getPort();
     }
 }

@@ -10,8 +10,8 @@ import java.util.stream.LongStream;
  * The IDs of a cluster and its members.
  *
  * @param member the implementation under test
- * @param peer the member that the kit plays
- * @param other a member that the kit plays, and that is removed in the end
+ * @param peer the member that the suite simulates
+ * @param other a member that the suite simulates, and that is removed in the end
  * @param cluster the cluster
  */
 public record Ids(long member, long peer, long other, long cluster) {

@@ -1,16 +1,16 @@
 package dev.rafthttp.conformance.member;
 
-import dev.rafthttp.conformance.wire.Answer;
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** The node of a sidecar, played by the kit: it sees whole messages, at {@code GET /v1/messages}, and can send some. */
+/** The node of a sidecar, simulated by the suite: it sees whole messages, at {@code GET /v1/messages}, and can send some. */
 public final class NodeRaft implements Raft {
     private static final Duration START = Duration.ofMinutes(1);
 
@@ -49,7 +49,7 @@ public final class NodeRaft implements Raft {
     /** Gives the implementation a message to send. */
     public void send(byte[] message) throws IOException {
         byte[] frame = Frames.message(message);
-        Answer response = ask(
+        Response response = ask(
                 new Request("POST", "/v1/messages")
                         .with("Content-Type", "application/octet-stream")
                         .with(Request.LENGTH, Integer.toString(frame.length)),
@@ -59,7 +59,7 @@ public final class NodeRaft implements Raft {
         }
     }
 
-    private Answer ask(Request request, byte[] body) throws IOException {
+    private Response ask(Request request, byte[] body) throws IOException {
         try (HttpConnection connection = HttpConnection.to(port)) {
             connection.send(request);
             connection.write(body);
@@ -79,7 +79,7 @@ public final class NodeRaft implements Raft {
 
     @Override
     public void removeOther(long term) throws IOException {
-        Answer response = ask(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
+        Response response = ask(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
         if (response.status() != 204) {
             throw new IOException("the member was not removed: " + response);
         }

@@ -1,6 +1,6 @@
 package dev.rafthttp.conformance.member;
 
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
@@ -13,10 +13,10 @@ import java.time.Duration;
 final class PulledFeed extends Feed {
     private static final Duration PAUSE = Duration.ofMillis(600);
 
-    private final Head request;
+    private final Headers request;
     private boolean isTaken;
 
-    PulledFeed(HttpConnection connection, StreamKind kind, Head request) {
+    PulledFeed(HttpConnection connection, StreamKind kind, Headers request) {
         super(connection, kind);
         this.request = request;
     }
@@ -37,14 +37,14 @@ final class PulledFeed extends Feed {
     }
 
     /** How the implementation asked for the stream. */
-    Head request() {
+    Headers request() {
         return request;
     }
 
     @Override
     void read(Duration limit) throws IOException {
         connection.within(limit);
-        Head more = connection.readHead();
+        Headers more = connection.readHeaders();
         throw new IOException("a second request came on a stream: " + more.start());
     }
 }

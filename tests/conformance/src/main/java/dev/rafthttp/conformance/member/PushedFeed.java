@@ -1,6 +1,6 @@
 package dev.rafthttp.conformance.member;
 
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
@@ -16,8 +16,8 @@ public final class PushedFeed extends Feed {
     PushedFeed(HttpConnection connection, StreamKind kind, Request request) throws IOException {
         super(connection, kind);
         connection.send(request);
-        Head proceed = connection.readHead();
-        Head accepted = proceed.status() == 100 ? connection.readHead() : proceed;
+        Headers proceed = connection.readHeaders();
+        Headers accepted = proceed.status() == 100 ? connection.readHeaders() : proceed;
         if (proceed.status() != 100 || accepted.status() != 200) {
             connection.close();
             throw new IOException("the stream was refused with " + accepted.start());

@@ -2,7 +2,7 @@ package dev.rafthttp.conformance.member;
 
 import java.io.IOException;
 
-/** How the kit sees what the implementation gives to its Raft. */
+/** How the suite sees what the implementation gives to its Raft. */
 public interface Raft extends AutoCloseable {
     /** Whether whole messages are seen, and not only marks. */
     boolean showsMessages();

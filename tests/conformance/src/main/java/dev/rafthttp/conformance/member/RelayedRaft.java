@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The member behind a relay, played by the kit: it sees whole messages, in the streams for which it asks the relay. */
+/** The member behind a relay, simulated by the suite: it sees whole messages, in the streams for which it asks the relay. */
 final class RelayedRaft implements Raft {
     private static final Duration START = Duration.ofMinutes(1);
 
@@ -56,7 +56,8 @@ final class RelayedRaft implements Raft {
 
     @Override
     public void removeOther(long term) {
-        throw new UnsupportedOperationException("a relay learns of removals from the members, which the kit plays");
+        throw new UnsupportedOperationException(
+                "a relay learns of removals from the members, which the suite simulates");
     }
 
     @Override

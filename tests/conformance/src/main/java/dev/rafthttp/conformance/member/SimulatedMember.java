@@ -2,7 +2,7 @@ package dev.rafthttp.conformance.member;
 
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.DataInputStream;
@@ -49,7 +49,7 @@ public final class SimulatedMember implements AutoCloseable {
     private final ConcurrentLinkedQueue<HttpConnection> connections = new ConcurrentLinkedQueue<>();
 
     /**
-     * @param id of the member that is played
+     * @param id of the member that is simulated
      * @param writer the member that writes what comes here
      * @param arrivals is given each message, empty for a link heartbeat, in the order of each connection. Any thread
      */
@@ -63,7 +63,7 @@ public final class SimulatedMember implements AutoCloseable {
     }
 
     private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "played-member");
+        Thread thread = new Thread(task, "simulated-member");
         thread.setDaemon(true);
         return thread;
     }
@@ -84,11 +84,11 @@ public final class SimulatedMember implements AutoCloseable {
         try {
             HttpConnection connection = new HttpConnection(socket);
             connections.add(connection);
-            while (respond(connection, connection.readHead())) {
+            while (respond(connection, connection.readHeaders())) {
                 // The next request.
             }
         } catch (IOException | ArithmeticException | IllegalArgumentException gone) {
-            // The implementation closed the connection, or sent something unreadable. The cases judge whether it may.
+            // The implementation closed the connection, or sent something unreadable. The cases check whether it may.
             close(socket);
         } catch (InterruptedException closing) {
             close(socket);
@@ -105,7 +105,7 @@ public final class SimulatedMember implements AutoCloseable {
     }
 
     /** Answers one request; false if the connection now belongs to a stream. */
-    private boolean respond(HttpConnection connection, Head request) throws IOException, InterruptedException {
+    private boolean respond(HttpConnection connection, Headers request) throws IOException, InterruptedException {
         String path = request.path();
         if (request.method().equals("GET")) {
             if (path.startsWith(PULL) || path.startsWith(PULL_MESSAGE)) {
@@ -159,13 +159,13 @@ public final class SimulatedMember implements AutoCloseable {
                 + "\r\nTransfer-Encoding: chunked\r\n\r\n";
     }
 
-    private void pulled(HttpConnection connection, StreamKind kind, Head request)
+    private void pulled(HttpConnection connection, StreamKind kind, Headers request)
             throws IOException, InterruptedException {
         Optional<String> unusual = nextVersion.getAndSet(Optional.empty());
         connection.write(accepted(unusual.orElse(VERSION)));
         if (unusual.isPresent()) {
             // Waits until the implementation closes the connection.
-            connection.readHead();
+            connection.readHeaders();
         }
         PulledFeed feed = new PulledFeed(connection, kind, request);
         asked(kind).add(feed);
@@ -173,7 +173,7 @@ public final class SimulatedMember implements AutoCloseable {
     }
 
     /** Reads a stream to its end, and acknowledges each frame, among which are the link heartbeats. */
-    private void pushed(HttpConnection connection, StreamKind kind, Head request) throws IOException {
+    private void pushed(HttpConnection connection, StreamKind kind, Headers request) throws IOException {
         connection.write("HTTP/1.1 100 Continue\r\n\r\n" + accepted(VERSION));
         FrameReader frames = new FrameReader(connection.body(request), kind, writer, id);
         long delivered = 0;
@@ -225,6 +225,6 @@ public final class SimulatedMember implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "played member " + Long.toHexString(id) + " at " + server.getLocalSocketAddress();
+        return "simulated member " + Long.toHexString(id) + " at " + server.getLocalSocketAddress();
     }
 }

@@ -1,13 +1,15 @@
 package dev.rafthttp.conformance.member;
 
-import dev.rafthttp.conformance.wire.Answer;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The implementation under test as the cases see it: a member of a cluster of three, whose other members the kit plays. It can be
+ * The implementation under test as the cases see it: a member of a cluster of three, whose other members the suite simulates. It can be
  * started again, in a new folder, after a case has ended it. Not for several threads.
  */
 public final class Subject implements AutoCloseable {
@@ -36,56 +38,57 @@ public final class Subject implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(2);
 
-    private final Fixture scene;
+    private final Fixture fixture;
     private final Dialect dialect;
     private final Path folder;
     private final int patience;
-    private final List<SimulatedMember> played = new ArrayList<>();
+    private final List<SimulatedMember> simulated = new ArrayList<>();
     private final BlockingQueue<Taken> taken = new LinkedBlockingQueue<>();
     private final BlockingQueue<byte[]> arrivals = new LinkedBlockingQueue<>();
     private final SimulatedMember peer;
     private long marks = Taken.FIRST_MARK;
     private long term = FIRST_TERM;
     private int runs;
-    private Run run;
+    private ChildProcess run;
     private Raft raft;
 
     /**
      * Starts the implementation.
      *
      * @param folder for its data and its output, without those of another subject
-     * @param patience how many times as long as usual the kit waits
+     * @param patience how many times as long as usual the suite waits
      */
-    public Subject(Fixture scene, Dialect dialect, Path folder, int patience) throws IOException, InterruptedException {
-        this.scene = scene;
+    public Subject(Fixture fixture, Dialect dialect, Path folder, int patience)
+            throws IOException, InterruptedException {
+        this.fixture = fixture;
         this.dialect = dialect;
         this.folder = folder;
         this.patience = patience;
-        Ids ids = scene.ids();
-        this.peer = play(scene.peerPort(), ids.peer(), arrivals::add);
-        play(scene.otherPort(), ids.other(), ignored -> {});
-        if (scene.isRelay()) {
-            play(scene.memberTarget(), ids.member(), posted -> taken.add(Taken.message(posted)));
+        Ids ids = fixture.ids();
+        this.peer = simulate(fixture.peerPort(), ids.peer(), arrivals::add);
+        simulate(fixture.otherPort(), ids.other(), ignored -> {});
+        if (fixture.isRelay()) {
+            simulate(fixture.memberTarget(), ids.member(), posted -> taken.add(Taken.message(posted)));
         }
         this.run = start();
         this.raft = connect();
     }
 
-    private SimulatedMember play(int port, long id, Consumer<byte[]> arrived) throws IOException {
-        SimulatedMember member =
-                new SimulatedMember(port, id, scene.ids().member(), scene.ids().cluster(), arrived);
-        played.add(member);
+    private SimulatedMember simulate(int port, long id, Consumer<byte[]> arrived) throws IOException {
+        SimulatedMember member = new SimulatedMember(
+                port, id, fixture.ids().member(), fixture.ids().cluster(), arrived);
+        simulated.add(member);
         return member;
     }
 
-    private Run start() throws IOException, InterruptedException {
+    private ChildProcess start() throws IOException, InterruptedException {
         runs++;
         Path data = Files.createDirectory(folder.resolve("run-" + runs));
-        Run started = new Run(scene.command(data), folder.resolve("run-" + runs + ".log"));
+        ChildProcess started = Command.of(fixture.command(data)).start(folder.resolve("run-" + runs + ".log"));
         long end = System.nanoTime() + START.toNanos();
-        while (!isAnswering()) {
+        while (!isResponding()) {
             if (started.endsWithin(Duration.ofMillis(50)) || System.nanoTime() > end) {
-                String output = started.lastLines();
+                String output = ProcessOutput.lastLines(started);
                 started.close();
                 throw new IOException("did not start, " + started + "\n" + output);
             }
@@ -93,24 +96,32 @@ public final class Subject implements AutoCloseable {
         return started;
     }
 
+    /** SIGTERM first: a wrapper such as {@code docker run} ends the implementation only then. */
+    private void stop() {
+        try (ChildProcess stopped = run) {
+            stopped.process().destroy();
+            stopped.endsWithin(Duration.ofSeconds(5));
+        }
+    }
+
     private Raft connect() throws IOException, InterruptedException {
-        if (scene.isRelay()) {
-            return new RelayedRaft(scene.peerFrontend(), this::relayedStream, scene.ids(), taken::add);
+        if (fixture.isRelay()) {
+            return new RelayedRaft(fixture.peerFrontend(), this::relayedStream, fixture.ids(), taken::add);
         }
-        if (scene.hasNode()) {
-            return new NodeRaft(scene.nodePort(), scene.ids().other(), taken::add);
+        if (fixture.hasNode()) {
+            return new NodeRaft(fixture.nodePort(), fixture.ids().other(), taken::add);
         }
-        return new AnsweringRaft(scene.port(), pull(StreamKind.MESSAGE), scene.ids(), peer, taken::add);
+        return new RespondingRaft(fixture.port(), pull(StreamKind.MESSAGE), fixture.ids(), peer, taken::add);
     }
 
     private Request relayedStream(StreamKind kind) {
-        Ids ids = scene.ids();
+        Ids ids = fixture.ids();
         return request("GET", kind.pullPath(ids.member()))
                 .with(Request.FROM, Long.toHexString(ids.member()))
                 .with(Request.TO, Long.toHexString(ids.peer()));
     }
 
-    private boolean isAnswering() {
+    private boolean isResponding() {
         try {
             return ask(new Request("GET", "/raft/probing"), new byte[0]).status() == 200;
         } catch (IOException notYet) {
@@ -124,35 +135,36 @@ public final class Subject implements AutoCloseable {
      * @return how it ended; empty if it lives
      */
     public Optional<String> reviveIfDead() throws IOException, InterruptedException {
-        if (run.isAlive() && isAnswering()) {
+        if (run.isAlive() && isResponding()) {
             return Optional.empty();
         }
         String end = run.endsWithin(limit(PATIENCE))
-                ? "the process ended" + run.reason().map(": "::concat).orElse("")
-                : "the process does not answer any longer";
+                ? "the process ended"
+                        + ProcessOutput.reason(run).map(": "::concat).orElse("")
+                : "the process does not respond any longer";
         raft.close();
-        run.close();
+        stop();
         run = start();
         raft = connect();
         return Optional.of(end);
     }
 
-    /** The head of a request from the peer, with everything that it should have. */
+    /** The headers of a request from the peer, with everything that it should have. */
     public Request request(String method, String path) {
-        Ids ids = scene.ids();
+        Ids ids = fixture.ids();
         return new Request(method, path)
                 .with(Request.FROM, Long.toHexString(ids.peer()))
                 .with(Request.TO, Long.toHexString(ids.member()))
                 .with(Request.CLUSTER, Long.toHexString(ids.cluster()))
                 .with(Request.VERSION, SimulatedMember.VERSION)
                 .with(Request.MIN_VERSION, "3.0.0")
-                .with("X-PeerURLs", scene.peerUrl())
+                .with("X-PeerURLs", fixture.peerUrl())
                 .with("X-Rafthttp-Instance", INSTANCE);
     }
 
     /** The peer's request for a stream of the implementation. */
     public Request pull(StreamKind kind) {
-        return request("GET", kind.pullPath(scene.ids().peer()));
+        return request("GET", kind.pullPath(fixture.ids().peer()));
     }
 
     /** The same request from the other member, whose streams nobody else reads. */
@@ -170,18 +182,18 @@ public final class Subject implements AutoCloseable {
 
     /** A connection to the implementation. */
     public HttpConnection connection() throws IOException {
-        HttpConnection connection = HttpConnection.to(scene.port());
+        HttpConnection connection = HttpConnection.to(fixture.port());
         connection.within(limit(PATIENCE));
         return connection;
     }
 
-    /** How long the kit waits on this machine for something that must happen within the allowed time. */
+    /** How long the suite waits on this machine for something that must happen within the allowed time. */
     public Duration limit(Duration allowed) {
         return allowed.multipliedBy(patience);
     }
 
     /** Sends a request on a connection of its own. */
-    public Answer ask(Request request, byte[] body) throws IOException {
+    public Response ask(Request request, byte[] body) throws IOException {
         try (HttpConnection connection = connection()) {
             connection.send(request);
             connection.write(body);
@@ -200,7 +212,7 @@ public final class Subject implements AutoCloseable {
     }
 
     /** How the implementation asks for a stream, in etcd's dialect. */
-    public Head requestForStream(StreamKind kind) throws IOException, InterruptedException {
+    public Headers requestForStream(StreamKind kind) throws IOException, InterruptedException {
         try (PulledFeed feed = peer.take(kind, limit(PATIENCE))) {
             return feed.request();
         }
@@ -292,7 +304,7 @@ public final class Subject implements AutoCloseable {
     }
 
     public Ids ids() {
-        return scene.ids();
+        return fixture.ids();
     }
 
     /** Whether the members have the IDs of the golden captures. */
@@ -305,14 +317,14 @@ public final class Subject implements AutoCloseable {
     }
 
     public boolean isRelay() {
-        return scene.isRelay();
+        return fixture.isRelay();
     }
 
     public Raft raft() {
         return raft;
     }
 
-    /** The member that the kit plays. */
+    /** The member that the suite simulates. */
     public SimulatedMember peer() {
         return peer;
     }
@@ -320,8 +332,8 @@ public final class Subject implements AutoCloseable {
     @Override
     public void close() throws IOException {
         raft.close();
-        run.close();
-        for (SimulatedMember member : played) {
+        stop();
+        for (SimulatedMember member : simulated) {
             member.close();
         }
     }

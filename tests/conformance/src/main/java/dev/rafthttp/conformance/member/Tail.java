@@ -1,7 +1,7 @@
 package dev.rafthttp.conformance.member;
 
 import dev.rafthttp.conformance.wire.FrameReader;
-import dev.rafthttp.conformance.wire.Head;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.Request;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the messages of an endless answer, and asks again whenever it ends. Has a thread of its own. The monitor guards the
+ * Reads the messages of an endless response, and asks again whenever it ends. Has a thread of its own. The monitor guards the
  * connection.
  */
 final class Tail implements AutoCloseable {
@@ -49,12 +49,12 @@ final class Tail implements AutoCloseable {
     }
 
     private void read(HttpConnection opened) throws IOException {
-        Head head = opened.readHead();
-        if (head.status() != 200) {
-            throw new IOException("refused: " + head.start());
+        Headers headers = opened.readHeaders();
+        if (headers.status() != 200) {
+            throw new IOException("refused: " + headers.start());
         }
         opened.within(SILENCE);
-        FrameReader reader = frames.apply(opened.body(head));
+        FrameReader reader = frames.apply(opened.body(headers));
         if (attach(opened)) {
             while (true) {
                 messages.accept(reader.next());

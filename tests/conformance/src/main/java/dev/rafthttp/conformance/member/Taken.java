@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * A message that the implementation's Raft has taken.
  *
- * @param mark the number by which the kit finds its message again; 0 if it has none
+ * @param mark the number by which the suite finds its message again; 0 if it has none
  * @param value of the message; empty where only marks can be seen
  */
 public record Taken(long mark, String value) {

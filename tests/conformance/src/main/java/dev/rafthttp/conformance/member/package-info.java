@@ -1,4 +1,4 @@
-/** The implementation under test, as a process, and everything around it that the kit plays. */
+/** The implementation under test, as a process, and everything around it that the suite simulates. */
 @NullMarked
 package dev.rafthttp.conformance.member;
 

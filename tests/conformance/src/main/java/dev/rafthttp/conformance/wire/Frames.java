@@ -30,15 +30,15 @@ public final class Frames {
         return join(new byte[] {MSG_APP}, message(message));
     }
 
-    /** The head of an AppEntries frame, whose count may be wrong on purpose. */
-    public static byte[] appEntriesHead(long count) {
+    /** The header of an AppEntries frame, whose count may be wrong on purpose. */
+    public static byte[] appEntriesHeader(long count) {
         return join(new byte[] {APP_ENTRIES}, u64(count));
     }
 
     /** Entries that follow the last ones of the same msgapp stream. */
     public static byte[] appEntries(List<byte[]> entries, long commit) {
         byte[][] parts = new byte[entries.size() + 2][];
-        parts[0] = appEntriesHead(entries.size());
+        parts[0] = appEntriesHeader(entries.size());
         for (int i = 0; i < entries.size(); i++) {
             parts[i + 1] = message(entries.get(i));
         }

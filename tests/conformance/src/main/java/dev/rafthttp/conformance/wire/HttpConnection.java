@@ -79,41 +79,41 @@ public final class HttpConnection implements AutoCloseable {
         socket.shutdownOutput();
     }
 
-    public Head readHead() throws IOException {
+    public Headers readHeaders() throws IOException {
         String start = readLine();
         Map<String, String> fields = new TreeMap<>();
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             int colon = line.indexOf(':');
             if (colon < 0) {
-                throw new IOException("a line of a head has no colon: " + line);
+                throw new IOException("a header line has no colon: " + line);
             }
             fields.put(
                     line.substring(0, colon).toLowerCase(Locale.ROOT),
                     line.substring(colon + 1).strip());
         }
-        return new Head(start, fields);
+        return new Headers(start, fields);
     }
 
-    /** What follows a head. Ends where the body does. */
-    public InputStream body(Head head) {
-        if (head.field("transfer-encoding").equalsIgnoreCase("chunked")) {
+    /** What follows the headers. Ends where the body does. */
+    public InputStream body(Headers headers) {
+        if (headers.field("transfer-encoding").equalsIgnoreCase("chunked")) {
             return new ChunkedBody(this);
         }
-        String length = head.field("content-length");
-        boolean isRequest = !head.start().startsWith("HTTP/");
-        if (length.isEmpty() && !isRequest && head.status() != 204) {
+        String length = headers.field("content-length");
+        boolean isRequest = !headers.start().startsWith("HTTP/");
+        if (length.isEmpty() && !isRequest && headers.status() != 204) {
             return in;
         }
         return new SizedBody(in, length.isEmpty() ? 0 : Long.parseLong(length));
     }
 
     /** Reads a response to its end, after any {@code 100 Continue}. */
-    public Answer readResponse() throws IOException {
-        Head head = readHead();
-        while (head.status() == 100) {
-            head = readHead();
+    public Response readResponse() throws IOException {
+        Headers headers = readHeaders();
+        while (headers.status() == 100) {
+            headers = readHeaders();
         }
-        return new Answer(head, new String(body(head).readAllBytes(), StandardCharsets.UTF_8).strip());
+        return new Response(headers, new String(body(headers).readAllBytes(), StandardCharsets.UTF_8).strip());
     }
 
     String readLine() throws IOException {

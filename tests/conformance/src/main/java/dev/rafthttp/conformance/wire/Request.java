@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The head of an HTTP request, which may be wrong on purpose. Not for several threads. */
+/** The headers of an HTTP request, which may be wrong on purpose. Not for several threads. */
 public final class Request {
     public static final String FROM = "X-Server-From";
     public static final String TO = "X-Raft-To";
@@ -35,12 +35,12 @@ public final class Request {
         return this;
     }
 
-    /** The head on the wire. */
+    /** The headers on the wire. */
     byte[] bytes() {
-        StringBuilder head = new StringBuilder(method + " " + path + " HTTP/1.1\r\n");
+        StringBuilder headers = new StringBuilder(method + " " + path + " HTTP/1.1\r\n");
         fields.forEach(
-                (name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
-        return head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
+                (name, value) -> headers.append(name).append(": ").append(value).append("\r\n"));
+        return headers.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
     @Override

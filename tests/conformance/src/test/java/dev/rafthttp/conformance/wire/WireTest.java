@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The kit's own encoder and reader, held to bytes that are written out. */
+/** The suite's own encoder and reader, held to bytes that are written out. */
 class WireTest {
     private static final byte[] DATA = {1};
 

@@ -10,11 +10,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Parameters;
 
-/** Writes the results of several runs into a page. */
-@Command(name = "page", description = "Replaces what is between the marks for results in a page of Markdown.")
-final class PageCommand implements Callable<Integer> {
-    @Parameters(index = "0", paramLabel = "PAGE", description = "the page")
-    private Path page;
+/** Writes the results of several runs into a document. */
+@Command(name = "document", description = "Replaces what is between the marks for results in a Markdown document.")
+final class DocumentCommand implements Callable<Integer> {
+    @Parameters(index = "0", paramLabel = "DOCUMENT", description = "the document")
+    private Path document;
 
     @Parameters(index = "1..*", arity = "1..*", paramLabel = "REPORT", description = "files that --report has written")
     private List<Path> files;
@@ -25,7 +25,7 @@ final class PageCommand implements Callable<Integer> {
         for (Path file : files) {
             reports.add(Report.read(file));
         }
-        Files.writeString(page, Page.withResults(Files.readString(page), reports));
+        Files.writeString(document, ResultsDocument.withResults(Files.readString(document), reports));
         return ExitCode.OK;
     }
 }

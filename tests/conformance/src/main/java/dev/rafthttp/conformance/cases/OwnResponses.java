@@ -5,7 +5,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.wire.Answer;
+import dev.rafthttp.conformance.wire.Response;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** What a member tells its peers about itself. */
-final class OwnAnswers {
+final class OwnResponses {
     private static final Pattern VERSION = Pattern.compile("[0-9]+\\.[0-9]+\\.[0-9]+.*");
 
-    private OwnAnswers() {}
+    private OwnResponses() {}
 
-    /** Judges a document. */
-    private interface Judge {
+    /** Checks a document. */
+    private interface DocumentCheck {
         boolean isRight(JsonElement document, Subject subject);
     }
 
@@ -46,14 +46,14 @@ final class OwnAnswers {
                         "A member that joins asks who the others are.",
                         "`GET /members`",
                         "200 with this member's decimal `id` and its `peerURLs`",
-                        json("/members", OwnAnswers::hasItself),
+                        json("/members", OwnResponses::hasItself),
                         Need.MEMBER),
                 Case.of(
                         "self.downgrade",
                         "Since etcd 3.5, a member asks whether the cluster is being downgraded.",
                         "`GET /downgrade/enabled`",
                         "200 `false`",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> subject.request("GET", "/downgrade/enabled"),
                                 ignored -> Checks.NOTHING,
                                 200,
@@ -65,17 +65,17 @@ final class OwnAnswers {
                         "All other paths are not found.",
                         "`GET /nothing`",
                         "404",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> subject.request("GET", "/nothing"), ignored -> Checks.NOTHING, 404, ""),
                         Need.MEMBER));
     }
 
-    private static Script json(String path, Judge judge) {
+    private static Script json(String path, DocumentCheck check) {
         return subject -> {
-            Answer response = subject.ask(subject.request("GET", path), Checks.NOTHING);
+            Response response = subject.ask(subject.request("GET", path), Checks.NOTHING);
             Checks.expect(response, 200, "");
             try {
-                if (judge.isRight(JsonParser.parseString(response.text()), subject)) {
+                if (check.isRight(JsonParser.parseString(response.text()), subject)) {
                     return "200 with all of it";
                 }
             } catch (JsonParseException | IllegalStateException | DateTimeException other) {

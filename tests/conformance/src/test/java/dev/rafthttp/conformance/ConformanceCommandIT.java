@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.conformance.cases.Case;
 import dev.rafthttp.conformance.cases.Cases;
+import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ConformanceCommandTest {
+class ConformanceCommandIT {
     @TempDir
     private Path folder;
 
@@ -23,9 +24,9 @@ class ConformanceCommandTest {
     void shouldSayWhatFailedAndGoOnWhenACaseEndsTheImplementation() throws IOException {
         Path file = folder.resolve("report.json");
 
-        Command command = Command.run(
+        SuiteRun command = SuiteRun.run(
                 List.of("--name=bad", "--report=" + file, "--case=self.", "--case=post.other-cluster"),
-                Command.java(BadMember.class.getName(), "{port}"));
+                Jvm.main(List.of(), BadMember.class, List.of("{port}")).words());
 
         assertThat(command.status()).as(command.output()).isEqualTo(1);
         assertThat(command.output())
@@ -36,7 +37,9 @@ class ConformanceCommandTest {
 
     @Test
     void shouldSayWhatTheImplementationSaidWhenItDoesNotStart() {
-        Command command = Command.run(List.of(), Command.java(BadMember.class.getName(), "no-port"));
+        SuiteRun command = SuiteRun.run(
+                List.of(),
+                Jvm.main(List.of(), BadMember.class, List.of("no-port")).words());
 
         assertThat(command.status()).isEqualTo(1);
         assertThat(command.output()).contains("did not start", "NumberFormatException");
@@ -44,16 +47,17 @@ class ConformanceCommandTest {
 
     @Test
     void shouldRefuseWrongOptions() {
-        assertThat(Command.run(List.of("--dialect=x"), List.of("true")))
-                .isEqualTo(new Command(2, "rafthttp-conformance: --dialect is x, expected etcd or push\n"));
-        assertThat(Command.run(List.of("--case=x"), List.of("true")).status()).isEqualTo(2);
-        assertThat(Command.run(List.of(), List.of()).status()).isEqualTo(2);
-        assertThat(Command.run(List.of(), List.of("true", "{nobody}")).status()).isEqualTo(2);
+        assertThat(SuiteRun.run(List.of("--dialect=x"), List.of("true")))
+                .isEqualTo(new SuiteRun(2, "rafthttp-conformance: --dialect is x, expected etcd or push\n"));
+        assertThat(SuiteRun.run(List.of("--case=x"), List.of("true")).status()).isEqualTo(2);
+        assertThat(SuiteRun.run(List.of(), List.of()).status()).isEqualTo(2);
+        assertThat(SuiteRun.run(List.of(), List.of("true", "{nobody}")).status())
+                .isEqualTo(2);
     }
 
     @Test
     void shouldListAllCases() {
-        Command command = Command.run(List.of("--list"), List.of());
+        SuiteRun command = SuiteRun.run(List.of("--list"), List.of());
 
         assertThat(command.status()).isZero();
         assertThat(command.output().lines().filter(line -> !line.isBlank() && !line.startsWith(" ")))

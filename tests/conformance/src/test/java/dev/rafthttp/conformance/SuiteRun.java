@@ -3,7 +3,6 @@ package dev.rafthttp.conformance;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,9 +12,9 @@ import java.util.List;
  * @param status with which it would end its process
  * @param output what it printed
  */
-record Command(int status, String output) {
+record SuiteRun(int status, String output) {
     /** Runs the command with its options, and a command that starts an implementation. */
-    static Command run(List<String> options, List<String> implementation) {
+    static SuiteRun run(List<String> options, List<String> implementation) {
         List<String> all = new ArrayList<>(options);
         if (!implementation.isEmpty()) {
             all.add("--");
@@ -24,20 +23,6 @@ record Command(int status, String output) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
         int status = Main.run(all.toArray(String[]::new), out, out);
-        return new Command(status, bytes.toString(StandardCharsets.UTF_8));
-    }
-
-    /** Starts a class of the tests' class path in a JVM of its own. */
-    static List<String> java(String main, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                main));
-        command.addAll(List.of(arguments));
-        return command;
+        return new SuiteRun(status, bytes.toString(StandardCharsets.UTF_8));
     }
 }

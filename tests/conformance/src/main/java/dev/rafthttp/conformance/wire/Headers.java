@@ -3,12 +3,12 @@ package dev.rafthttp.conformance.wire;
 import java.util.Map;
 
 /**
- * The head of a request or a response that came.
+ * The start line and headers of a received request or response.
  *
  * @param start the first line
  * @param fields by their names in lower case
  */
-public record Head(String start, Map<String, String> fields) {
+public record Headers(String start, Map<String, String> fields) {
     /** Of a response. */
     public int status() {
         return Integer.parseInt(start.split(" ", 3)[1]);

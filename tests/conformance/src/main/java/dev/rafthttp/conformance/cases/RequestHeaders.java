@@ -2,24 +2,24 @@ package dev.rafthttp.conformance.cases;
 
 import dev.rafthttp.conformance.member.Dialect;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.wire.Answer;
 import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Heads of requests for streams and of posts: who may speak to whom. */
-final class Heads {
+/** Headers of requests for streams and of posts: who may speak to whom. */
+final class RequestHeaders {
     private static final String INCOMPATIBLE = "incompatible version";
     private static final String OTHER_CLUSTER = "cluster ID mismatch";
 
-    private Heads() {}
+    private RequestHeaders() {}
 
     static List<Case> all() {
         List<Case> all = new ArrayList<>();
-        all.addAll(ofEndpoint("stream", "a request for a stream", Heads::stream, List.of()));
+        all.addAll(ofEndpoint("stream", "a request for a stream", RequestHeaders::stream, List.of()));
         all.addAll(
                 ofEndpoint("post", "`POST /raft`", subject -> subject.request("POST", "/raft"), List.of(Need.MEMBER)));
         all.addAll(ofEndpoint(
@@ -100,7 +100,7 @@ final class Heads {
             String words,
             List<Need> needs) {
         Case.Script script =
-                Checks.responses(subject -> spoilt.apply(good.apply(subject)), ignored -> Checks.NOTHING, 412, words);
+                Checks.responds(subject -> spoilt.apply(good.apply(subject)), ignored -> Checks.NOTHING, 412, words);
         return new Case(id, rule, sent, "412 `" + words + "`", script, needs);
     }
 
@@ -112,7 +112,7 @@ final class Heads {
                         sender,
                         "a request for a stream from a member that is not known",
                         "404 `error sender not found`",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> from(subject, "abc123"),
                                 ignored -> Checks.NOTHING,
                                 404,
@@ -122,14 +122,14 @@ final class Heads {
                         sender,
                         "a request for a stream from `xyz`, which is no ID",
                         "404 `invalid from`",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> from(subject, "xyz"), ignored -> Checks.NOTHING, 404, "invalid from")),
                 Case.of(
                         "stream.other-addressee",
                         "`X-Raft-To` is the member that is asked.",
                         "a request for a stream with the ID of another member in `X-Raft-To`",
                         "412 `to field mismatch`",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> stream(subject)
                                         .with(
                                                 Request.TO,
@@ -142,7 +142,7 @@ final class Heads {
                         "There are two streams, msgapp and message.",
                         "`GET /raft/stream/other/{from}`",
                         "404 `invalid path`",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> subject.request(
                                         "GET",
                                         "/raft/stream/other/"
@@ -156,7 +156,7 @@ final class Heads {
                                 + "so that nobody fetches the messages to another.",
                         "`GET /raft/stream/message/{from}`",
                         "412 `dialect mismatch`",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> subject.pull(StreamKind.MESSAGE),
                                 ignored -> Checks.NOTHING,
                                 412,
@@ -167,7 +167,7 @@ final class Heads {
                         "Bodies are never encoded.",
                         "`POST /raft/stream/message` with `Content-Encoding: gzip`",
                         "415",
-                        Checks.responses(
+                        Checks.responds(
                                 subject -> subject.push(StreamKind.MESSAGE).with("Content-Encoding", "gzip"),
                                 ignored -> Checks.NOTHING,
                                 415,
@@ -190,8 +190,8 @@ final class Heads {
 
     private static Case method(String id, String method, String path, List<Need> needs) {
         Case.Script script = subject -> {
-            Answer response = subject.ask(subject.request(method, path), Checks.NOTHING);
-            if (response.head().field("allow").isEmpty()) {
+            Response response = subject.ask(subject.request(method, path), Checks.NOTHING);
+            if (response.headers().field("allow").isEmpty()) {
                 throw new BrokenRuleException(response + " without `Allow`");
             }
             return Checks.expect(response, 405, "");

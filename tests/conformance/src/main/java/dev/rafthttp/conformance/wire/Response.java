@@ -5,9 +5,9 @@ package dev.rafthttp.conformance.wire;
  *
  * @param text the body, without white space around it
  */
-public record Answer(Head head, String text) {
+public record Response(Headers headers, String text) {
     public int status() {
-        return head.status();
+        return headers.status();
     }
 
     @Override

@@ -9,25 +9,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The part of docs/conformance.md that is made from reports: how many cases passed, and what happened in the others. */
-final class Page {
-    // Not HTML comments, which are directives for the test that runs the commands of the pages.
-    static final String BEGIN = "[//]: # (results, written by rafthttp-conformance page)\n\n";
+final class ResultsDocument {
+    // Not HTML comments, which are directives for the test that runs the commands of the docs.
+    static final String BEGIN = "[//]: # (results, written by rafthttp-conformance document)\n\n";
     static final String END = "[//]: # (end of results)\n";
 
-    private Page() {}
+    private ResultsDocument() {}
 
     /**
-     * Replaces the results in a page.
+     * Replaces the results in a document.
      *
-     * @throws IllegalArgumentException if the page has no place for them
+     * @throws IllegalArgumentException if the document has no place for them
      */
-    static String withResults(String page, List<Report> reports) {
-        int begin = page.indexOf(BEGIN);
-        int end = page.indexOf(END);
+    static String withResults(String document, List<Report> reports) {
+        int begin = document.indexOf(BEGIN);
+        int end = document.indexOf(END);
         if (begin < 0 || end < begin) {
-            throw new IllegalArgumentException("the page has no place for results, between the lines\n" + BEGIN + END);
+            throw new IllegalArgumentException(
+                    "the document has no place for results, between the lines\n" + BEGIN + END);
         }
-        return page.substring(0, begin + BEGIN.length()) + results(reports) + page.substring(end);
+        return document.substring(0, begin + BEGIN.length()) + results(reports) + document.substring(end);
     }
 
     private static String results(List<Report> reports) {

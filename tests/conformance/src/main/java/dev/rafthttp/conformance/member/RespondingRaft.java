@@ -12,10 +12,10 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * A Raft inside the implementation, such as etcd's. The kit leads the cluster, and sees by the responses to its heartbeats and MsgApps
+ * A Raft inside the implementation, such as etcd's. The suite leads the cluster, and sees by the responses to its heartbeats and MsgApps
  * that they have been taken. It therefore sees no other message.
  */
-final class AnsweringRaft implements Raft {
+final class RespondingRaft implements Raft {
     private static final Duration START = Duration.ofMinutes(1);
 
     /** A new cluster of three has three entries, each of which adds a member. */
@@ -29,7 +29,7 @@ final class AnsweringRaft implements Raft {
     private final Tail tail;
     private boolean isOtherRemoved;
 
-    AnsweringRaft(int port, Request request, Ids ids, SimulatedMember peer, Consumer<Taken> taken)
+    RespondingRaft(int port, Request request, Ids ids, SimulatedMember peer, Consumer<Taken> taken)
             throws IOException, InterruptedException {
         this.ids = ids;
         this.peer = peer;
