@@ -1,5 +1,7 @@
 package dev.rafthttp.chaos;
 
+import static org.awaitility.pollinterval.IterativePollInterval.iterative;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -7,6 +9,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A running cluster of three members. It is started from a compose file, and removed with all its data when it is
@@ -39,9 +44,9 @@ final class Cluster implements AutoCloseable {
     /**
      * Starts the cluster, and waits until it is healthy.
      *
-     * @throws Await.TimedOutException if it does not become healthy
+     * @throws ConditionTimeoutException if it does not become healthy
      */
-    void start() throws Await.TimedOutException, InterruptedException {
+    void start() throws InterruptedException {
         compose.up();
         Http http = new Http();
         for (String name : NAMES) {
@@ -69,9 +74,9 @@ final class Cluster implements AutoCloseable {
     }
 
     /** The member that leads. Waits until there is one. */
-    Member leader() throws Await.TimedOutException, InterruptedException {
+    Member leader() throws InterruptedException {
         List<Member> leaders = new ArrayList<>();
-        Await.until("leader", START_PATIENCE, () -> {
+        await("leader", START_PATIENCE).until(() -> {
             for (Member member : members) {
                 if (member.store().isLeader()) {
                     leaders.add(member);
@@ -89,19 +94,17 @@ final class Cluster implements AutoCloseable {
      * @param occasion makes the keys of these writes different from others
      * @return how long that took
      */
-    Duration awaitHealthy(String occasion, Duration patience) throws Await.TimedOutException, InterruptedException {
+    Duration awaitHealthy(String occasion, Duration patience) throws InterruptedException {
         long start = System.nanoTime();
         for (Member through : members) {
             String key = "probe-" + occasion + "-" + through;
-            Await.until("write through member " + through, patience, () -> {
+            await("write through member " + through, patience).until(() -> {
                 through.store().put(key, occasion);
                 return true;
             });
             for (Member at : members) {
-                Await.until(
-                        "write through member " + through + " at member " + at,
-                        patience,
-                        () -> at.store().get(key).isPresent());
+                await("write through member " + through + " at member " + at, patience)
+                        .until(() -> at.store().get(key).isPresent());
             }
         }
         return Duration.ofNanos(System.nanoTime() - start);
@@ -111,7 +114,7 @@ final class Cluster implements AutoCloseable {
     Optional<Replica> awaitEqualReplicas(Duration patience) throws InterruptedException {
         Set<Replica> replicas = new HashSet<>();
         try {
-            Await.until("equal replicas", patience, () -> {
+            await("equal replicas", patience).until(() -> {
                 replicas.clear();
                 for (Member member : members) {
                     replicas.add(member.store().replica());
@@ -119,9 +122,19 @@ final class Cluster implements AutoCloseable {
                 return replicas.size() == 1;
             });
             return Optional.of(replicas.iterator().next());
-        } catch (Await.TimedOutException different) {
+        } catch (ConditionTimeoutException different) {
             return Optional.empty();
         }
+    }
+
+    /** A broken cluster responds with errors, and each poll takes the cores from the members, so polls back off. */
+    private static ConditionFactory await(String what, Duration patience) {
+        return Awaitility.await(what)
+                .atMost(patience)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(iterative(last -> last.plus(last.dividedBy(30)), Duration.ofMillis(20)))
+                .ignoreExceptionsMatching(failure -> !(failure instanceof InterruptedException));
     }
 
     /** Writes the containers' logs into a file. */

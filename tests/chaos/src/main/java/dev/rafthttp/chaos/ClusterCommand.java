@@ -85,8 +85,8 @@ final class ClusterCommand implements Callable<Integer> {
             scenarios.forEach(scenario -> out.println(scenario.label()));
             return ExitCode.OK;
         }
-        if (!Docker.responses()) {
-            out.println("rafthttp-cluster: docker does not answer: install it, and start dockerd");
+        if (!Docker.isRunning()) {
+            out.println("rafthttp-cluster: docker does not respond: start dockerd");
             return ExitCode.SOFTWARE;
         }
         Table table = new Table();
@@ -110,7 +110,7 @@ final class ClusterCommand implements Callable<Integer> {
                 table.add(kind, scenario, scenario.run(cluster, running, out));
             }
             failed = false;
-        } catch (Await.TimedOutException | RuntimeException failure) {
+        } catch (RuntimeException failure) {
             out.println("FAILED: " + failure);
             table.addFailure(kind, running, failure);
         } finally {

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos;
 
+import dev.rafthttp.testkit.Command;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,13 +46,10 @@ final class Compose implements AutoCloseable {
         if (!chosen.isEmpty()) {
             return List.of(chosen);
         }
-        if (Shell.succeeds(LIMIT, "docker", "compose", "version")) {
+        if (Command.of("docker", "compose", "version").run().status() == 0) {
             return List.of("docker", "compose");
         }
-        if (Shell.isOnPath("docker-compose")) {
-            return List.of("docker-compose");
-        }
-        throw new IllegalStateException("there is neither docker compose nor docker-compose: install one of them");
+        return List.of(Command.find("docker-compose").toString());
     }
 
     /** Removes what an earlier run may have left, and starts the containers. */
@@ -98,7 +96,7 @@ final class Compose implements AutoCloseable {
     private String compose(Duration limit, String... arguments) {
         List<String> command = command();
         command.addAll(List.of(arguments));
-        return Shell.run(limit, command);
+        return Command.of(command).timeout(limit).check().strip();
     }
 
     private List<String> command() {

@@ -1,5 +1,6 @@
 package dev.rafthttp.chaos;
 
+import dev.rafthttp.testkit.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,9 +10,9 @@ final class Docker {
     /** Much longer than any of these commands takes. */
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** Whether docker is installed and answers. */
-    static boolean responses() {
-        return Shell.isOnPath("docker") && Shell.succeeds(LIMIT, "docker", "info");
+    /** Whether dockerd responds. Fails if docker is not installed. */
+    static boolean isRunning() {
+        return Command.of("docker", "info").timeout(LIMIT).run().status() == 0;
     }
 
     /** Kills a container with SIGKILL. */
@@ -28,7 +29,7 @@ final class Docker {
         docker("start", container);
     }
 
-    /** Pauses a container with SIGSTOP: the kernel still accepts connections, but nobody answers. */
+    /** Pauses a container with SIGSTOP: the kernel still accepts connections, but nobody responds. */
     void suspend(String container) {
         docker("kill", "--signal=STOP", container);
     }
@@ -59,9 +60,7 @@ final class Docker {
     private static void iptables(String container, String what, String network) {
         String pid = docker("inspect", "--format", "{{.State.Pid}}", container);
         String subnet = docker("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", network);
-        Shell.run(
-                LIMIT,
-                List.of(
+        Command.of(
                         "nsenter",
                         "--net=/proc/" + pid + "/ns/net",
                         "iptables",
@@ -71,12 +70,14 @@ final class Docker {
                         "--destination",
                         subnet,
                         "--jump",
-                        "DROP"));
+                        "DROP")
+                .timeout(LIMIT)
+                .check();
     }
 
     private static String docker(String... arguments) {
         List<String> command = new ArrayList<>(List.of("docker"));
         command.addAll(List.of(arguments));
-        return Shell.run(LIMIT, command);
+        return Command.of(command).timeout(LIMIT).check().strip();
     }
 }

@@ -15,7 +15,7 @@ public final class Main {
     /**
      * Runs a command line and ends the process.
      *
-     * @param args the folder of the compose files, and the options
+     * @param args the options
      */
     public static void main(String[] args) {
         System.exit(run(args, Checkout.root(), System.out, System.err));

@@ -11,10 +11,10 @@ import java.util.stream.Stream;
  * What the sidecars or relays wrote into their logs about Raft's safety. The logs are those of all containers, and have
  * the lines from before each restart, too.
  *
- * @param judges how often a sidecar or relay began to check
+ * @param checkers how often a sidecar or relay began to check
  * @param violations the lines that tell of a violation
  */
-record SafetyLog(long judges, List<String> violations) {
+record SafetyLog(long checkers, List<String> violations) {
     static final String CHECKED = "Raft's safety is checked";
     static final String VIOLATED = " is violated: ";
 
@@ -36,6 +36,6 @@ record SafetyLog(long judges, List<String> violations) {
 
     /** Whether all members were checked, so that no violation means something. */
     boolean isWhole() {
-        return judges >= Cluster.SIZE;
+        return checkers >= Cluster.SIZE;
     }
 }

@@ -4,6 +4,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Several faults, one after the other. */
 interface Scenario {
@@ -12,7 +13,7 @@ interface Scenario {
     String label();
 
     /** Chooses the next fault. It is chosen just before it begins, because it may depend on who leads then. */
-    Step step(Cluster cluster, int number) throws Await.TimedOutException, InterruptedException;
+    Step step(Cluster cluster, int number) throws InterruptedException;
 
     /** The number of faults. */
     int steps();
@@ -22,10 +23,9 @@ interface Scenario {
      *
      * @param name makes the keys that are written different from others
      * @param out gets a line for each fault
-     * @throws Await.TimedOutException if the cluster does not recover
+     * @throws ConditionTimeoutException if the cluster does not recover
      */
-    default Outcome run(Cluster cluster, String name, PrintStream out)
-            throws Await.TimedOutException, InterruptedException {
+    default Outcome run(Cluster cluster, String name, PrintStream out) throws InterruptedException {
         Outcome all = Outcome.NONE;
         for (int number = 0; number < steps(); number++) {
             Step step = step(cluster, number);
@@ -52,7 +52,7 @@ interface Scenario {
             }
 
             @Override
-            public Step step(Cluster cluster, int number) throws Await.TimedOutException, InterruptedException {
+            public Step step(Cluster cluster, int number) throws InterruptedException {
                 return new Step(fault, cluster.leader());
             }
 

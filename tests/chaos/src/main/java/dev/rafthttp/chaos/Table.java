@@ -39,7 +39,7 @@ final class Table {
         }
     }
 
-    /** Adds what the judges of a cluster found in all its scenarios. */
+    /** Adds what the safety checkers of a cluster found in all its scenarios. */
     void add(Kind kind, SafetyLog found) {
         safety.add(kind.label() + ": " + found.violations().size() + " violations of Raft's safety");
         found.violations().forEach(line -> problems.add(kind.label() + ": " + line));

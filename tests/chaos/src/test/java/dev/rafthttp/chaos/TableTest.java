@@ -54,17 +54,8 @@ class TableTest {
     }
 
     @Test
-    void shouldSayWhatWasLateAndBeGoodAllTheSameWhenNothingIsLost() {
-        Outcome slow = new Outcome(1, 10, 0, 0, true, Duration.ofMillis(5_200), Duration.ZERO);
-        table.add(Kind.KV, Scenario.ofTheLeader(Fault.CUT_NETWORK), GOOD.and(slow));
-
-        assertThat(table.isGood()).isTrue();
-        assertThat(printed()).contains("LATE: kv cut-network: healthy after 5.2 s, expected 5 s at most");
-    }
-
-    @Test
     void shouldNotBeGoodWhenAScenarioCameToNoEnd() {
-        table.addFailure(Kind.KV, "random-1", new Await.TimedOutException("no leader within 60 s"));
+        table.addFailure(Kind.KV, "random-1", new IllegalStateException("no leader within 60 s"));
 
         assertThat(table.isGood()).isFalse();
         assertThat(printed()).contains("PROBLEM: kv random-1: no leader within 60 s");

@@ -1,21 +1,15 @@
 package dev.rafthttp.chaos.kubernetes;
 
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
 import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarSource;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PodSpec;
-import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
-import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
-import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,22 +24,15 @@ record KubeManifests(String name, List<HasMetadata> resources) {
     static final Path BASE = Checkout.resolve("deploy/kubernetes/base");
     static final Path OVERLAYS = Checkout.resolve("deploy/kubernetes/overlays");
 
-    /** The base put together from its files, which takes no kustomize. */
-    static KubeManifests ofBase() throws IOException {
-        Kustomization kustomization = Kustomization.read(BASE);
-        List<HasMetadata> resources = new ArrayList<>();
-        for (String file : kustomization.resources()) {
-            resources.addAll(KubeYaml.resources(Files.readString(BASE.resolve(file))));
-        }
-        for (Kustomization.Generator generator : kustomization.generatorsOrNone()) {
-            resources.add(new ConfigMapBuilder()
-                    .withNewMetadata()
-                    .withName(generator.name())
-                    .endMetadata()
-                    .withData(generator.values())
-                    .build());
-        }
-        return new KubeManifests("base, from its files", resources);
+    /** Renders a kustomization, and validates the result against the schema. Asks no cluster. */
+    static KubeManifests of(Path folder) {
+        return new KubeManifests(folder.getFileName().toString(), KubeYaml.resources(render(folder)));
+    }
+
+    static String render(Path folder) {
+        return Command.of("kubectl", "kustomize", folder)
+                .env("KUBECONFIG", "/dev/null")
+                .check();
     }
 
     <T extends HasMetadata> List<T> all(Class<T> type) {
@@ -64,32 +51,8 @@ record KubeManifests(String name, List<HasMetadata> resources) {
         return only(StatefulSet.class);
     }
 
-    NetworkPolicy networkPolicy() {
-        return only(NetworkPolicy.class);
-    }
-
-    PodDisruptionBudget disruptionBudget() {
-        return only(PodDisruptionBudget.class);
-    }
-
-    Service service(String wanted) {
-        return all(Service.class).stream()
-                .filter(service -> service.getMetadata().getName().equals(wanted))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError(name + " has no Service " + wanted));
-    }
-
-    /** The Service that gives the pods their names. */
-    Service governingService() {
-        return service(statefulSet().getSpec().getServiceName());
-    }
-
     PodSpec pod() {
         return statefulSet().getSpec().getTemplate().getSpec();
-    }
-
-    Map<String, String> podLabels() {
-        return statefulSet().getSpec().getTemplate().getMetadata().getLabels();
     }
 
     Container container(String wanted) {

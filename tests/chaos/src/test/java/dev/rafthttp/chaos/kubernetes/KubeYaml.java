@@ -79,11 +79,6 @@ final class KubeYaml {
         return read(document, type);
     }
 
-    /** Reads a text of one document. */
-    static <T> T document(String yaml, Class<T> type) {
-        return read(new Yaml(loader()).load(yaml), type);
-    }
-
     private static <T> T read(Object document, Class<T> type) {
         return MAPPER.readValue(MAPPER.writeValueAsString(document), type);
     }

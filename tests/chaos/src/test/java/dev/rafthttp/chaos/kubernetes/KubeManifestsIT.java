@@ -1,6 +1,7 @@
 package dev.rafthttp.chaos.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
@@ -9,6 +10,8 @@ import dev.rafthttp.cli.sidecar.SidecarCommand;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,15 +21,18 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** What the manifests set is what the commands have. */
-class KubeOptionsTest {
+/** The base and every overlay match Kubernetes' schema, and set only options that the commands have. */
+@Tag("chaos")
+class KubeManifestsIT {
     private static final Set<String> NODE_VARIABLES = Set.of(
             "RAFTHTTP_NAME",
             "RAFTHTTP_INITIAL_CLUSTER",
@@ -41,8 +47,20 @@ class KubeOptionsTest {
     /** An error that is made on purpose, so that the sidecar says what else it finds, and does not start. */
     private static final Map<String, String> ERROR = Map.of("RAFTHTTP_LOG_FORMAT", "none");
 
-    static List<KubeManifests> all() throws IOException, InterruptedException {
-        return KubeManifestsTest.all();
+    static List<KubeManifests> all() throws IOException {
+        try (Stream<Path> overlays = Files.list(KubeManifests.OVERLAYS)) {
+            return Stream.concat(Stream.of(KubeManifests.BASE), overlays.sorted())
+                    .map(KubeManifests::of)
+                    .toList();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"replicas: 3, replica: 3", "replicas: 3, replicas: three"})
+    void shouldRefuseAManifestThatBreaksTheSchema(String valid, String invalid) {
+        String yaml = KubeManifests.render(KubeManifests.BASE).replace(valid, invalid);
+
+        assertThatThrownBy(() -> KubeYaml.resources(yaml)).hasMessageContaining("replica");
     }
 
     private static CommandLine rafthttp(Map<String, String> environment) {
@@ -91,7 +109,7 @@ class KubeOptionsTest {
         for (String pod : manifests.podNames()) {
             assertThat(errors(manifests.environment("sidecar", pod)))
                     .as(pod)
-                    .allMatch(KubeOptionsTest::isAboutAFileOfTheSecret);
+                    .allMatch(KubeManifestsIT::isAboutAFileOfTheSecret);
         }
     }
 
@@ -102,7 +120,7 @@ class KubeOptionsTest {
 
     @Test
     void shouldSeeAWrongValueWhenThereIsOne() throws IOException {
-        KubeManifests base = KubeManifests.ofBase();
+        KubeManifests base = KubeManifests.of(KubeManifests.BASE);
 
         assertThat(errors(base.environment("sidecar", "rafthttp-3"))).anyMatch(line -> line.contains("rafthttp-3"));
     }

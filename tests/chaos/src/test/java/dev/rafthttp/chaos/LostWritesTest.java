@@ -1,0 +1,31 @@
+package dev.rafthttp.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The check for lost writes can fail. No healthy cluster shows that. */
+class LostWritesTest {
+    private final AcknowledgedWrites written = new AcknowledgedWrites();
+
+    @BeforeEach
+    void write() {
+        written.add("a", "1");
+        written.add("b", "2");
+    }
+
+    @Test
+    void shouldCountAWriteAsLostWhenItIsGoneOrChanged() {
+        assertThat(written.lostIn(Map.of("a", "1", "b", "2", "c", "3"))).isEmpty();
+        assertThat(written.lostIn(Map.of("a", "other"))).containsExactly("a", "b");
+    }
+
+    @Test
+    void shouldCountAllAsLostWhenTheReplicasDiffer() {
+        assertThat(Step.lost(written, Optional.empty())).isEqualTo(2);
+    }
+}
