@@ -28,10 +28,6 @@
       <artifactId>rafthttp-server</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-metrics</artifactId>
-    </dependency>
-    <dependency>
       <!-- Its key-value store on MicroRaft. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-kvstore</artifactId>
@@ -50,6 +46,11 @@
           <artifactId>sqlite-jdbc</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>compile</scope>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

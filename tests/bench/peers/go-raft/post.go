@@ -64,13 +64,13 @@ func post(url string, m *raftpb.Message) error {
 	if err != nil {
 		return err
 	}
-	answer, err := http.Post(url, "application/protobuf", bytes.NewReader(body))
+	response, err := http.Post(url, "application/protobuf", bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 	// The connection is used again only if the response has been read.
-	_, err = io.Copy(io.Discard, answer.Body)
-	answer.Body.Close()
+	_, err = io.Copy(io.Discard, response.Body)
+	response.Body.Close()
 	return err
 }
 

@@ -20,8 +20,10 @@ import (
 const (
 	sender   = 1
 	receiver = 2
-	fullWait = 20 * time.Microsecond
 	giveUp   = 100 * time.Second
+
+	// A full window is refilled when this fraction of it is free, as in WindowedLoad.
+	refillDivisor = 8
 )
 
 // epoch is what message times count from, on the monotonic clock.
@@ -40,8 +42,8 @@ const (
 // node is a Raft node that counts, and keeps the latencies of one kind of messages. Each version of etcd wraps it in a
 // raftNode.
 type node struct {
-	msgApps   uint64
-	paced     uint64
+	msgApps   *arrivals
+	paced     *arrivals
 	pacedKind kind
 	latencies []int64
 }
@@ -50,9 +52,9 @@ type node struct {
 func (n *node) arrived(k kind, stamp []byte) {
 	if n.latencies != nil && k == n.pacedKind {
 		n.latencies = append(n.latencies, nanos()-int64(binary.LittleEndian.Uint64(stamp)))
-		atomic.AddUint64(&n.paced, 1)
+		n.paced.add()
 	} else if k == app {
-		atomic.AddUint64(&n.msgApps, 1)
+		n.msgApps.add()
 	}
 }
 
@@ -94,16 +96,20 @@ func (b *bench) msgApp(at int64) message {
 
 // saturate sends n MsgApp as fast as the window lets it, and returns the seconds until all had arrived.
 func (b *bench) saturate(n uint64) float64 {
-	base := atomic.LoadUint64(&b.to.msgApps)
+	base := b.to.msgApps.load()
 	start := time.Now()
 	at := nanos()
+	refill := b.window / refillDivisor
+	if refill == 0 {
+		refill = 1
+	}
 	for i := uint64(0); i < n; i++ {
-		for i-(atomic.LoadUint64(&b.to.msgApps)-base) >= b.window {
-			time.Sleep(fullWait)
+		if i-(b.to.msgApps.load()-base) >= b.window {
+			b.to.msgApps.await(base + i - b.window + refill)
 		}
 		b.from.Send([]message{b.msgApp(at)})
 	}
-	await(&b.to.msgApps, base+n)
+	b.to.msgApps.await(base + n)
 	return time.Since(start).Seconds()
 }
 
@@ -116,13 +122,38 @@ func (b *bench) warmUp(n uint64, seconds int) {
 	}
 }
 
-func await(counter *uint64, target uint64) {
-	start := time.Now()
-	for atomic.LoadUint64(counter) < target {
-		if time.Since(start) > giveUp {
-			fail(fmt.Errorf("LOST %d messages", target-atomic.LoadUint64(counter)))
+// arrivals counts messages, and wakes the one goroutine that waits at the count that it waits for.
+type arrivals struct {
+	count, wakeAt uint64
+	wake          chan struct{}
+}
+
+func newNode(paced kind) *node {
+	counter := func() *arrivals { return &arrivals{wake: make(chan struct{}, 1)} }
+	return &node{msgApps: counter(), paced: counter(), pacedKind: paced}
+}
+
+func (a *arrivals) load() uint64 { return atomic.LoadUint64(&a.count) }
+
+func (a *arrivals) add() {
+	if atomic.AddUint64(&a.count, 1) == atomic.LoadUint64(&a.wakeAt) {
+		select {
+		case a.wake <- struct{}{}:
+		default:
 		}
-		time.Sleep(fullWait)
+	}
+}
+
+func (a *arrivals) await(target uint64) {
+	atomic.StoreUint64(&a.wakeAt, target)
+	timeout := time.NewTimer(giveUp)
+	defer timeout.Stop()
+	for a.load() < target {
+		select {
+		case <-a.wake:
+		case <-timeout.C:
+			fail(fmt.Errorf("LOST %d messages", target-a.load()))
+		}
 	}
 }
 
@@ -131,7 +162,7 @@ func await(counter *uint64, target uint64) {
 func (b *bench) pace(rate int, make func(int64) message, more func() bool) []int64 {
 	interval := time.Second / time.Duration(rate)
 	b.to.latencies = b.to.latencies[:0]
-	target := atomic.LoadUint64(&b.to.paced)
+	target := b.to.paced.load()
 	for due := time.Now().Add(interval); more(); due = due.Add(interval) {
 		for time.Now().Before(due) {
 			time.Sleep(time.Until(due))
@@ -139,7 +170,7 @@ func (b *bench) pace(rate int, make func(int64) message, more func() bool) []int
 		b.from.Send([]message{make(nanos())})
 		target++
 	}
-	await(&b.to.paced, target)
+	b.to.paced.await(target)
 	all := append([]int64(nil), b.to.latencies...)
 	for _, latency := range b.to.latencies {
 		for missed := latency - int64(interval); missed >= int64(interval); missed -= int64(interval) {
@@ -170,9 +201,9 @@ func usage() (micros, switches float64) {
 // oneAtATime sends the next MsgApp when the last has arrived, for a time.
 func (b *bench) oneAtATime(seconds int) {
 	end := time.Now().Add(time.Duration(seconds) * time.Second)
-	for target := atomic.LoadUint64(&b.to.paced) + 1; time.Now().Before(end); target++ {
+	for target := b.to.paced.load() + 1; time.Now().Before(end); target++ {
 		b.from.Send([]message{b.msgApp(nanos())})
-		await(&b.to.paced, target)
+		b.to.paced.await(target)
 	}
 }
 
@@ -201,14 +232,14 @@ func main() {
 	onDemand := flags.Bool("on-demand", false, "before each run print \"ready\" and wait for a line of standard input; end with it")
 	fail(flags.Parse(args))
 
-	to := &node{pacedKind: app}
+	to := newNode(app)
 	if mode == "mixed" {
 		to.pacedKind = heartbeat
 	}
 	if mode != "throughput" {
 		to.latencies = make([]int64, 0, 1<<20)
 	}
-	t1, u1 := listen(sender, &node{})
+	t1, u1 := listen(sender, newNode(app))
 	t2, u2 := listen(receiver, to)
 	t1.AddPeer(receiver, []string{u2})
 	t2.AddPeer(sender, []string{u1})

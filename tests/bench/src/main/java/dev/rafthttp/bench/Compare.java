@@ -11,6 +11,7 @@ import dev.rafthttp.bench.compare.WarmProgram;
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -91,7 +92,7 @@ final class Compare implements Callable<Integer> {
         List<String> names = programs.stream().map(Program::name).toList();
         estimate(scenarios, programs);
         out.printf("%s; %s%n%n", machine(programs), command());
-        out.println(Comparison.head(names));
+        out.println(Comparison.header(names));
         out.flush();
         Map<Target.Verdict, Integer> verdicts = new EnumMap<>(Target.Verdict.class);
         for (Scenario scenario : scenarios) {
@@ -237,7 +238,7 @@ final class Compare implements Callable<Integer> {
 
     private List<String> java(String classPath) {
         List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(Jvm.JAVA.toString());
         command.addAll(javaOptions);
         command.addAll(List.of("-cp", classPath, Main.class.getName()));
         return command;

@@ -13,14 +13,10 @@ import picocli.CommandLine.Command;
             Paced.class,
             Mixed.class,
             Peers.class,
-            MetricsCost.class,
-            PageCost.class,
             Soak.class,
             Writes.class,
             Codecs.class,
-            Compare.class,
-            Attacks.class,
-            AttackOne.class
+            Compare.class
         },
         mixinStandardHelpOptions = true)
 final class Main {

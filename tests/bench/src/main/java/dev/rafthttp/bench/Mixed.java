@@ -1,6 +1,7 @@
 package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.bench.load.Arrivals;
 import dev.rafthttp.bench.load.MsgApps;
 import dev.rafthttp.bench.load.PacedLoad;
 import dev.rafthttp.bench.load.WindowedLoad;
@@ -13,7 +14,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,14 +48,14 @@ final class Mixed implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--rate", rate, 1);
         Arguments.atLeast(spec.commandLine(), "--count", count, 1);
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
-        AtomicLong received = new AtomicLong();
+        Arrivals received = new Arrivals();
         PacedLoad heartbeats = new PacedLoad(rate);
         ExecutorService other = Executors.newSingleThreadExecutor();
         try (Link link = load.carrier().open(message -> {
             if (message.getType() == MessageType.MsgHeartbeat) {
                 heartbeats.arrived(message);
             } else {
-                received.incrementAndGet();
+                received.add();
             }
         })) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());

@@ -1,6 +1,7 @@
 package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.bench.load.Arrivals;
 import dev.rafthttp.bench.load.MsgApps;
 import dev.rafthttp.bench.load.PacedLoad;
 import dev.rafthttp.bench.load.WindowedLoad;
@@ -10,7 +11,6 @@ import dev.rafthttp.raftpb.Message;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
@@ -50,10 +50,10 @@ final class Paced implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--rate", rate, 1);
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         PacedLoad sender = new PacedLoad(rate);
-        AtomicLong received = new AtomicLong();
+        Arrivals received = new Arrivals();
         try (Link link = load.carrier().open(message -> {
             sender.arrived(message);
-            received.incrementAndGet();
+            received.add();
         })) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
             // One message at a time, as fast as possible. This calls the code that the rate needs, so often that the

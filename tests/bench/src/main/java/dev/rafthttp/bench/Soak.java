@@ -1,6 +1,7 @@
 package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.bench.load.Arrivals;
 import dev.rafthttp.bench.load.MsgApps;
 import dev.rafthttp.bench.load.WindowedLoad;
 import dev.rafthttp.bench.measure.Heap;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,9 +58,9 @@ final class Soak implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--minutes", minutes, 1);
         Arguments.atLeast(spec.commandLine(), "--count", count, 1);
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
-        AtomicLong received = new AtomicLong();
+        Arrivals received = new Arrivals();
         Heap heap = new Heap();
-        try (Link link = load.carrier().open(message -> received.incrementAndGet())) {
+        try (Link link = load.carrier().open(message -> received.add())) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
             WindowedLoad sender = new WindowedLoad(link, messages::next, received, window);
             long peakCount = quick ? QUICK_COUNT : count;

@@ -1,13 +1,13 @@
 package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.bench.load.Arrivals;
 import dev.rafthttp.bench.load.MsgApps;
 import dev.rafthttp.bench.load.WindowedLoad;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.ProcessCpu;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -42,9 +42,9 @@ final class Throughput implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--entries", entries, 1);
         Arguments.atLeast(spec.commandLine(), "--count", count, 1);
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
-        AtomicLong received = new AtomicLong();
+        Arrivals received = new Arrivals();
         ProcessCpu cpu = new ProcessCpu();
-        try (Link link = load.carrier().open(message -> received.incrementAndGet())) {
+        try (Link link = load.carrier().open(message -> received.add())) {
             MsgApps messages = new MsgApps(Link.RECEIVER, entries, load.size());
             WindowedLoad sender = new WindowedLoad(link, messages::next, received, window);
             sender.warmUp(count, load.warmUpSeconds());

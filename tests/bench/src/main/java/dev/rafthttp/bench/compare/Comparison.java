@@ -30,15 +30,15 @@ public final class Comparison {
         this.programs = List.copyOf(programs);
     }
 
-    /** The head of the table. */
-    public static String head(List<String> programs) {
-        StringBuilder head = new StringBuilder("| scenario | " + programs.get(0) + " |");
+    /** The header of the table. */
+    public static String header(List<String> programs) {
+        StringBuilder header = new StringBuilder("| scenario | " + programs.get(0) + " |");
         StringBuilder rule = new StringBuilder("|---|---|");
         for (String other : programs.subList(1, programs.size())) {
-            head.append(' ').append(other).append(" | ratio |");
+            header.append(' ').append(other).append(" | ratio |");
             rule.append("---|---|");
         }
-        return head.append(" target | verdict |\n")
+        return header.append(" target | verdict |\n")
                 .append(rule)
                 .append("---|---|")
                 .toString();
@@ -102,18 +102,18 @@ public final class Comparison {
                     .append(" |");
         }
         String targets = row.targets().stream().map(Target::toString).collect(Collectors.joining("; "));
-        String judged = row.targets().stream()
-                .map(target -> judge(target, row).toString())
+        String checked = row.targets().stream()
+                .map(target -> check(target, row).toString())
                 .collect(Collectors.joining("; "));
         return cells.append(' ')
                 .append(targets)
                 .append(" | ")
-                .append(judged)
+                .append(checked)
                 .append(" |\n")
                 .toString();
     }
 
-    private Target.Verdict judge(Target target, Row row) {
+    private Target.Verdict check(Target target, Row row) {
         Target.Verdict verdict = target.verdict(
                 target.beside().isEmpty() ? medianOf(values(programs.get(0), row)) : ratio(target.beside(), row));
         verdicts.merge(verdict, 1, Integer::sum);

@@ -1,8 +1,8 @@
 package dev.rafthttp.bench.compare;
 
+import dev.rafthttp.testkit.Command;
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -89,13 +89,8 @@ public enum GoPeer {
                 : Optional.of("it needs Go 1." + needed + ", and there is \"" + installed + "\"");
     }
 
-    private static String goVersion() throws IOException, InterruptedException {
-        Process version = new ProcessBuilder("go", "env", "GOVERSION")
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        String text = new String(version.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        version.waitFor();
-        return text;
+    private static String goVersion() {
+        return Command.of("go", "env", "GOVERSION").check().strip();
     }
 
     /** The version of etcd whose transport it is. */
@@ -104,7 +99,7 @@ public enum GoPeer {
         return matcher.find() ? matcher.group(1) : "of unknown version";
     }
 
-    /** What it is, for the head of a table. */
+    /** What it is, for the caption of a table. */
     public String description(Path module) throws IOException, InterruptedException {
         return label + " is etcd " + etcd(source(module)) + " with " + goVersion();
     }
@@ -128,7 +123,6 @@ public enum GoPeer {
      * The program, built if it is older than its sources.
      *
      * @param module the folder of this module in the checkout
-     * @throws IOException if it does not compile; the compiler has said why on standard error
      */
     public Path program(Path module) throws IOException, InterruptedException {
         Path source = source(module);
@@ -138,12 +132,7 @@ public enum GoPeer {
         }
         List<String> command = new ArrayList<>(List.of("go", "build", "-o", program.toString()));
         command.addAll(files());
-        ProcessBuilder compiler = new ProcessBuilder(command).directory(source.toFile());
-        compiler.environment().putAll(environment());
-        int status = compiler.inheritIO().start().waitFor();
-        if (status != 0) {
-            throw new IOException("go build of " + label + " in " + source + " ended with status " + status);
-        }
+        Command.of(command).in(source).env(environment()).timeout(Build.LIMIT).check();
         return program;
     }
 

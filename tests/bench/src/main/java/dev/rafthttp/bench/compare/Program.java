@@ -1,6 +1,8 @@
 package dev.rafthttp.bench.compare;
 
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -48,13 +50,13 @@ public record Program(String name, List<String> command) {
      */
     public List<String> run(List<String> arguments, File errors, Consumer<String> shown)
             throws IOException, InterruptedException {
-        Process process =
-                new ProcessBuilder(with(arguments)).redirectError(errors).start();
         List<String> lines;
-        try (var reader = process.inputReader()) {
+        int status;
+        try (ChildProcess process = Command.of(with(arguments)).startPiped(errors.toPath());
+                var reader = process.process().inputReader()) {
             lines = reader.lines().peek(shown).toList();
+            status = process.awaitExit(WarmProgram.END_LIMIT);
         }
-        int status = process.waitFor();
         if (status != 0) {
             throw new IOException(
                     name + " " + String.join(" ", arguments) + " ended with status " + status + "; see " + errors);

@@ -1,23 +1,25 @@
 package dev.rafthttp.bench.compare;
 
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A program that has been started and warmed up. It makes a run whenever it is told to, and is idle between runs. */
 public final class WarmProgram implements AutoCloseable {
-    private static final long END_SECONDS = 30;
+    static final Duration END_LIMIT = Duration.ofSeconds(30);
 
     private final String name;
     private final File errors;
-    private final Process process;
+    private final ChildProcess process;
     private final BufferedReader output;
     private final Writer input;
 
@@ -31,9 +33,9 @@ public final class WarmProgram implements AutoCloseable {
     WarmProgram(String name, List<String> command, File errors) throws IOException, InterruptedException {
         this.name = name;
         this.errors = errors;
-        process = new ProcessBuilder(command).redirectError(errors).start();
-        output = process.inputReader();
-        input = process.outputWriter();
+        process = Command.of(command).startPiped(errors.toPath());
+        output = process.process().inputReader();
+        input = process.process().outputWriter();
         boolean ready = false;
         try {
             untilReady();
@@ -68,27 +70,15 @@ public final class WarmProgram implements AutoCloseable {
             }
             lines.add(line);
         }
-        throw new IOException(name + " ended with status " + process.waitFor() + "; see " + errors);
+        throw new IOException(name + " ended with status " + process.awaitExit(END_LIMIT) + "; see " + errors);
     }
 
     /** Ends the program, by closing its standard input. */
     @Override
     public void close() throws IOException {
-        try {
+        try (process) {
             input.close();
-        } finally {
-            awaitEnd();
-        }
-    }
-
-    private void awaitEnd() {
-        try {
-            if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (InterruptedException e) {
-            process.destroyForcibly();
-            Thread.currentThread().interrupt();
+            process.endsWithin(END_LIMIT);
         }
     }
 }

@@ -27,7 +27,7 @@ public enum Carrier {
             case RAFTHTTP -> RafthttpLink.pair(received);
             case GRPC -> new GrpcLink(received);
             case TCP -> new TcpLink(received);
-            case SIDECAR -> SidecarLink.pair(received);
+            case SIDECAR -> new SidecarLink(received);
         };
     }
 

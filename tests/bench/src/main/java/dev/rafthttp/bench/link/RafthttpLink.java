@@ -6,7 +6,6 @@ import dev.rafthttp.TransportConfig;
 import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
-import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** This project's transport: one member that sends, and members that receive. */
 public final class RafthttpLink implements Link {
@@ -37,28 +35,15 @@ public final class RafthttpLink implements Link {
      * @param count how many receive, their IDs from {@link #RECEIVER}'s on
      */
     public RafthttpLink(int count, Consumer<Message> received) {
-        this(count, received, member -> TransportMetrics.NONE);
-    }
-
-    private RafthttpLink(int count, Consumer<Message> received, Function<MemberId, TransportMetrics> metrics) {
-        sender = open(SENDER, count > 1, message -> {}, metrics);
+        sender = open(SENDER, count > 1, message -> {});
         for (int i = 0; i < count; i++) {
-            receivers.add(open(new MemberId(RECEIVER.value() + i), count > 1, received, metrics));
+            receivers.add(open(new MemberId(RECEIVER.value() + i), count > 1, received));
         }
     }
 
     /** Connects one sender with one receiver. */
     public static RafthttpLink pair(Consumer<Message> received) {
-        return pair(received, member -> TransportMetrics.NONE);
-    }
-
-    /**
-     * Connects one sender with one receiver.
-     *
-     * @param metrics gives each of the two its metrics
-     */
-    public static RafthttpLink pair(Consumer<Message> received, Function<MemberId, TransportMetrics> metrics) {
-        RafthttpLink link = new RafthttpLink(1, received, metrics);
+        RafthttpLink link = new RafthttpLink(1, received);
         link.connect();
         return link;
     }
@@ -88,14 +73,12 @@ public final class RafthttpLink implements Link {
                 == LANES;
     }
 
-    private static JettyRaftTransport open(
-            MemberId id, boolean isCrowded, Consumer<Message> received, Function<MemberId, TransportMetrics> metrics) {
+    private static JettyRaftTransport open(MemberId id, boolean isCrowded, Consumer<Message> received) {
         TransportConfig.Builder config = TransportConfig.builder(id, CLUSTER);
         if (isCrowded) {
             config.streamTimeout(CROWDED_TIMEOUT).dialTimeout(CROWDED_TIMEOUT);
         }
         JettyRaftTransport transport = JettyRaftTransport.builder(config.build(), new Receiver(received))
-                .metrics(metrics.apply(id))
                 .listen("127.0.0.1", 0)
                 .build();
         transport.start();

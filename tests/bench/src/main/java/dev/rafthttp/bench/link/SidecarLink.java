@@ -6,10 +6,9 @@ import dev.rafthttp.codec.FrameLimits;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.codec.MessageDecoder;
 import dev.rafthttp.codec.MessageEncoder;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -19,13 +18,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,37 +27,24 @@ import org.jspecify.annotations.Nullable;
  * long chunked body, the other reads as one long response. The CPU time of a run is that of the nodes, without the sidecars,
  * which {@link #processes} names.
  */
-public final class SidecarLink implements Link {
-    /** A member that the others know, and that is down. */
-    public static final MemberId ABSENT = new MemberId(3);
-
-    /** The limits of memory follow from the heap, so a large heap would accept what a small one refuses. */
-    private static final String SMALL_HEAP = "-Xmx256m";
+final class SidecarLink implements Link {
 
     private static final int READ_BYTES = 128 << 10;
     private static final byte[] END_OF_LINE = {'\r', '\n'};
-    private static final int END_OF_HEAD = 0x0d0a0d0a;
+    private static final int END_OF_HEADERS = 0x0d0a0d0a;
 
-    private final ServiceProcess sender;
-    private final ServiceProcess receiver;
-    private final Optional<ServiceProcess> relay;
-
-    /** Where the sender reaches the receiver, or the relay before it. */
-    private final URI peerUrl;
+    private final SidecarProcess sender;
+    private final SidecarProcess receiver;
 
     private final SocketChannel post;
     private final SocketChannel response;
     private final MessageEncoder encoder = new MessageEncoder();
     private final FrameBuffer batch = new FrameBuffer();
 
-    private SidecarLink(Consumer<Message> received, List<MemberId> members, boolean hasRelay, String javaOptions) {
-        List<URI> urls = freeUrls(members.size());
-        List<URI> known = hasRelay ? freeUrls(members.size()) : urls;
-        peerUrl = known.get(1);
-        relay = hasRelay ? Optional.of(relay(members, known, urls, javaOptions)) : Optional.empty();
-        Dialect dialect = hasRelay ? Dialect.ETCD : Dialect.PUSH;
-        sender = sidecar(members, known, 0, urls.get(0), dialect, javaOptions);
-        receiver = sidecar(members, known, 1, urls.get(1), dialect, javaOptions);
+    SidecarLink(Consumer<Message> received) {
+        List<URI> peers = List.of(FreeUrls.next(), FreeUrls.next());
+        sender = new SidecarProcess(0, peers);
+        receiver = new SidecarProcess(1, peers);
         try {
             sender.awaitAttached();
             receiver.awaitAttached();
@@ -87,80 +68,10 @@ public final class SidecarLink implements Link {
         reader.start();
     }
 
-    /** Opens a link between the sidecars of a cluster of two. */
-    public static SidecarLink pair(Consumer<Message> received) {
-        return new SidecarLink(received, List.of(SENDER, RECEIVER), false, "");
-    }
-
-    /**
-     * Opens a link between two of a cluster of three, whose third member is {@link #ABSENT}.
-     *
-     * @param hasRelay whether messages pass a relay, in etcd's dialect, as between etcd members
-     */
-    public static SidecarLink withAbsentMember(Consumer<Message> received, boolean hasRelay) {
-        return new SidecarLink(received, List.of(SENDER, RECEIVER, ABSENT), hasRelay, SMALL_HEAP);
-    }
-
-    private static List<URI> freeUrls(int count) {
-        return Stream.generate(ServiceProcess::freeUrl).limit(count).toList();
-    }
-
-    private static ServiceProcess sidecar(
-            List<MemberId> members, List<URI> known, int index, URI listen, Dialect dialect, String javaOptions) {
-        List<String> options = new ArrayList<>(List.of(
-                "--member-id=" + members.get(index),
-                "--cluster-id=1",
-                "--listen-peer-urls=" + listen,
-                "--peer-dialect=" + dialect.label()));
-        for (int i = 0; i < members.size(); i++) {
-            options.add("--peer=" + members.get(i) + "=" + known.get(i));
-        }
-        return new ServiceProcess("sidecar", options, javaOptions);
-    }
-
-    private static ServiceProcess relay(
-            List<MemberId> members, List<URI> frontends, List<URI> targets, String javaOptions) {
-        return new ServiceProcess(
-                "relay",
-                List.of(
-                        "--cluster-id=1",
-                        "--member-ids=" + named(members),
-                        "--initial-cluster=" + named(frontends),
-                        "--targets=" + named(targets)),
-                javaOptions);
-    }
-
-    /** Returns {@code m0=FIRST,m1=SECOND} and so on. */
-    private static String named(List<?> values) {
-        return IntStream.range(0, values.size())
-                .mapToObj(i -> "m" + i + "=" + values.get(i))
-                .collect(Collectors.joining(","));
-    }
-
-    /** The process between the sender and its receiver's node to which unauthenticated clients have access: the relay or the sidecar. */
-    private ServiceProcess gate() {
-        return relay.orElse(receiver);
-    }
-
-    /** Where peers and unauthenticated clients reach {@link #gate}. */
-    public URI peerUrl() {
-        return peerUrl;
-    }
-
-    /** The HTTP API of {@link #gate}. */
-    public URI apiUrl() {
-        return gate().node();
-    }
-
-    /** The process behind both URLs. */
-    public ProcessHandle gateProcess() {
-        return gate().handle();
-    }
-
-    private static SocketChannel request(URI node, String head) throws IOException {
+    private static SocketChannel request(URI node, String headers) throws IOException {
         SocketChannel socket = SocketChannel.open(new InetSocketAddress(node.getHost(), node.getPort()));
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        write(socket, ByteBuffer.wrap(head.getBytes(StandardCharsets.US_ASCII)));
+        write(socket, ByteBuffer.wrap(headers.getBytes(StandardCharsets.US_ASCII)));
         return socket;
     }
 
@@ -201,7 +112,7 @@ public final class SidecarLink implements Link {
         Delivery sink = new Delivery(received);
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         try {
-            skipHead();
+            skipHeaders();
             while (response.read(buffer.clear()) >= 0) {
                 decoder.decode(buffer.flip(), sink);
             }
@@ -212,19 +123,17 @@ public final class SidecarLink implements Link {
         }
     }
 
-    private void skipHead() throws IOException {
+    private void skipHeaders() throws IOException {
         ByteBuffer one = ByteBuffer.allocate(1);
         int lastFour = 0;
-        while (lastFour != END_OF_HEAD && response.read(one.clear()) >= 0) {
+        while (lastFour != END_OF_HEADERS && response.read(one.clear()) >= 0) {
             lastFour = lastFour << Byte.SIZE | one.get(0);
         }
     }
 
     @Override
     public List<ProcessHandle> processes() {
-        return Stream.concat(Stream.of(sender, receiver), relay.stream())
-                .map(ServiceProcess::handle)
-                .toList();
+        return List.of(sender.handle(), receiver.handle());
     }
 
     @Override
@@ -237,7 +146,6 @@ public final class SidecarLink implements Link {
         } finally {
             sender.close();
             receiver.close();
-            relay.ifPresent(ServiceProcess::close);
         }
     }
 }

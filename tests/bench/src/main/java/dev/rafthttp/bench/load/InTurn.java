@@ -6,7 +6,7 @@ import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Sends one message to each of many receivers, again and again. Each receiver has its own window. If the window is
@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class InTurn {
     private final List<MsgApps> messages = new ArrayList<>();
-    private final List<AtomicLong> received = new ArrayList<>();
+    private final List<Arrivals> received = new ArrayList<>();
     private final long window;
 
     /**
@@ -26,13 +26,13 @@ public final class InTurn {
         this.window = window;
         for (int i = 0; i < peers; i++) {
             messages.add(new MsgApps(new MemberId(Link.RECEIVER.value() + i), 1, size));
-            received.add(new AtomicLong());
+            received.add(new Arrivals());
         }
     }
 
     /** Takes a message from the link, on the thread that reads it. */
     public void arrived(Message message) {
-        received.get((int) (message.getTo() - Link.RECEIVER.value())).incrementAndGet();
+        received.get((int) (message.getTo() - Link.RECEIVER.value())).add();
     }
 
     /** As {@link WindowedLoad#warmUp}. */
@@ -67,8 +67,7 @@ public final class InTurn {
             long sent = sendInTurn(loads, left);
             allLeft -= sent;
             if (sent == 0) {
-                // The windows of all remaining receivers are full. This waits until the first of them has room.
-                WindowedLoad.pause();
+                awaitAnyRefill(loads, left, giveUp);
             } else {
                 giveUp = System.nanoTime() + WindowedLoad.GIVE_UP_NANOS;
             }
@@ -77,11 +76,21 @@ public final class InTurn {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Sends one message to each receiver that has room. Returns the number of messages. */
+    /** The windows of all remaining receivers are full. Parks until one of them is to be refilled; may return sooner. */
+    private static void awaitAnyRefill(List<WindowedLoad> loads, long[] left, long giveUp) {
+        for (int i = 0; i < left.length; i++) {
+            if (left[i] > 0 && loads.get(i).signalAtRefill()) {
+                return;
+            }
+        }
+        LockSupport.parkNanos(giveUp - System.nanoTime());
+    }
+
+    /** Sends one message to each receiver whose window is not full. Returns the number of messages. */
     private static long sendInTurn(List<WindowedLoad> loads, long[] left) {
         long sent = 0;
         for (int i = 0; i < left.length; i++) {
-            if (left[i] > 0 && loads.get(i).hasRoom()) {
+            if (left[i] > 0 && loads.get(i).isWindowOpen()) {
                 loads.get(i).send(1);
                 left[i]--;
                 sent++;

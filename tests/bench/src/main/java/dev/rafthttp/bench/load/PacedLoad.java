@@ -2,7 +2,6 @@ package dev.rafthttp.bench.load;
 
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -17,7 +16,7 @@ public final class PacedLoad {
     private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final long intervalNanos;
-    private final AtomicLong received = new AtomicLong();
+    private final Arrivals received = new Arrivals();
 
     /** Written by the thread that reads the lane; read and reset by the sender while nothing is on its way. */
     private final Histogram histogram = new Histogram(3);
@@ -43,7 +42,7 @@ public final class PacedLoad {
     public void arrived(Message message) {
         histogram.recordValueWithExpectedInterval(
                 Math.max(0, System.nanoTime() - MsgApps.nanosOf(message)), intervalNanos);
-        received.incrementAndGet();
+        received.add();
     }
 
     /**
@@ -54,7 +53,7 @@ public final class PacedLoad {
      */
     public Histogram run(Consumer<Message> link, LongFunction<Message> messages, BooleanSupplier more) {
         histogram.reset();
-        long target = received.get();
+        long target = received.count();
         long due = System.nanoTime();
         while (more.getAsBoolean()) {
             due += intervalNanos;
@@ -64,12 +63,9 @@ public final class PacedLoad {
             link.accept(messages.apply(System.nanoTime()));
             target++;
         }
-        long end = System.nanoTime();
-        while (received.get() < target) {
-            if (System.nanoTime() - end > GIVE_UP_NANOS) {
-                throw new IllegalStateException("LOST " + (target - received.get()) + " messages");
-            }
-            LockSupport.parkNanos(1_000_000);
+        long lost = received.await(target, GIVE_UP_NANOS);
+        if (lost > 0) {
+            throw new IllegalStateException("LOST " + lost + " messages");
         }
         return histogram;
     }

@@ -3,8 +3,6 @@ package dev.rafthttp.bench.load;
 import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 
 /**
@@ -14,12 +12,12 @@ public final class WindowedLoad {
     /** If no message arrives for this time, the missing ones count as lost. */
     static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(100);
 
-    /** How long to wait for room. No shorter pause is possible. */
-    private static final long FULL_NANOS = 20_000;
+    /** A full window is refilled when this fraction of it is free, so that the receiver does not wake the sender for each message. */
+    private static final int REFILL_DIVISOR = 8;
 
     private final Link link;
     private final LongFunction<Message> messages;
-    private final AtomicLong received;
+    private final Arrivals received;
     private final long window;
     private long sent;
 
@@ -28,12 +26,12 @@ public final class WindowedLoad {
      * @param received how many have arrived, counted by the receiver; now, all that were sent
      * @param window how many may be on the way
      */
-    public WindowedLoad(Link link, LongFunction<Message> messages, AtomicLong received, long window) {
+    public WindowedLoad(Link link, LongFunction<Message> messages, Arrivals received, long window) {
         this.link = link;
         this.messages = messages;
         this.received = received;
         this.window = window;
-        this.sent = received.get();
+        this.sent = received.count();
     }
 
     /**
@@ -60,12 +58,12 @@ public final class WindowedLoad {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Sends messages, each as soon as the window has room for it. */
+    /** Sends messages, and parks while the window is full. */
     public void send(long count) {
         long now = System.nanoTime();
         for (long i = 0; i < count; i++) {
-            if (!hasRoom()) {
-                awaitRoom();
+            if (!isWindowOpen()) {
+                awaitRefill();
             }
             link.send(messages.apply(now));
             sent++;
@@ -74,18 +72,22 @@ public final class WindowedLoad {
     }
 
     /** Whether another message may be on the way now. */
-    boolean hasRoom() {
-        return sent - received.get() < window;
+    boolean isWindowOpen() {
+        return sent - received.count() < window;
     }
 
-    /** Waits a little, for room or for what is on the way. */
-    static void pause() {
-        LockSupport.parkNanos(FULL_NANOS);
+    /** Has the calling thread unparked when a full window is to be refilled, and returns whether that is now. */
+    boolean signalAtRefill() {
+        return received.signalAt(refillAt());
     }
 
-    private void awaitRoom() {
+    private long refillAt() {
+        return sent - window + Math.max(1, window / REFILL_DIVISOR);
+    }
+
+    private void awaitRefill() {
         link.flush();
-        failIfAny(missing(sent - window + 1));
+        failIfAny(missing(refillAt()));
     }
 
     /**
@@ -112,10 +114,6 @@ public final class WindowedLoad {
 
     /** How many are missing to a target when nothing more is to be expected, or all are there. */
     private long missing(long target) {
-        long giveUp = System.nanoTime() + GIVE_UP_NANOS;
-        while (received.get() < target && System.nanoTime() - giveUp < 0) {
-            pause();
-        }
-        return Math.max(0, target - received.get());
+        return received.await(target, GIVE_UP_NANOS);
     }
 }

@@ -1,7 +1,11 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.link.ServiceProcess;
+import dev.rafthttp.bench.link.SidecarProcess;
+import dev.rafthttp.bench.link.TemporaryFolder;
 import dev.rafthttp.bench.measure.ProcessCpu;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -28,11 +32,11 @@ final class GoStore implements Store {
     private final int size;
     private final TemporaryFolder folder = TemporaryFolder.create();
     private final List<URI> stores = freeUrls();
-    private final List<ServiceProcess> sidecars = new ArrayList<>();
-    private final List<Process> nodes = new ArrayList<>();
+    private final List<SidecarProcess> sidecars = new ArrayList<>();
+    private final List<ChildProcess> nodes = new ArrayList<>();
 
     /** @param size bytes of each value */
-    GoStore(GoTransport transport, int size) throws IOException, InterruptedException {
+    GoStore(GoTransport transport, int size) throws InterruptedException {
         this.size = size;
         Path program = transport.build();
         List<URI> peers = freeUrls();
@@ -40,36 +44,28 @@ final class GoStore implements Store {
             for (int i = 0; i < MEMBERS; i++) {
                 String node = transport.name().toLowerCase(Locale.ROOT);
                 if (transport == GoTransport.SIDECAR) {
-                    sidecars.add(sidecar(i, peers));
+                    sidecars.add(new SidecarProcess(i, peers));
                     node = sidecars.get(i).node().toString();
                 }
                 nodes.add(node(program, i, peers, node));
             }
             awaitLeader();
-        } catch (IOException | InterruptedException | RuntimeException e) {
+        } catch (InterruptedException | RuntimeException e) {
             close();
             throw e;
         }
     }
 
     private static List<URI> freeUrls() {
-        return Stream.generate(ServiceProcess::freeUrl).limit(MEMBERS).toList();
+        return Stream.generate(FreeUrls::next).limit(MEMBERS).toList();
     }
 
-    private static ServiceProcess sidecar(int index, List<URI> peers) {
-        List<String> options = new ArrayList<>(List.of("--member-id=" + (index + 1), "--cluster-id=1"));
-        for (int i = 0; i < MEMBERS; i++) {
-            options.add("--peer=" + (i + 1) + "=" + peers.get(i));
-        }
-        return new ServiceProcess("sidecar", options, "");
-    }
-
-    private Process node(Path program, int index, List<URI> peers, String transport) throws IOException {
+    private ChildProcess node(Path program, int index, List<URI> peers, String transport) {
         String id = String.valueOf(index + 1);
         String members = IntStream.range(0, MEMBERS)
                 .mapToObj(i -> (i + 1) + "=" + peers.get(i))
                 .collect(Collectors.joining(","));
-        Process node = new ProcessBuilder(
+        return Command.of(
                         program.toString(),
                         "--id=" + id,
                         "--cluster=1",
@@ -77,12 +73,7 @@ final class GoStore implements Store {
                         "--node=" + transport,
                         "--data=" + folder.path().resolve(id),
                         "--listen=" + stores.get(index).getAuthority())
-                .redirectErrorStream(true)
-                .redirectOutput(folder.path().resolve(id + ".log").toFile())
-                .start();
-        // This ends the process even if the measurement is interrupted.
-        Runtime.getRuntime().addShutdownHook(new Thread(node::destroyForcibly, "end-node"));
-        return node;
+                .start(folder.path().resolve(id + ".log"));
     }
 
     /** Waits until each member knows the same leader, and returns where clients reach that. */
@@ -102,7 +93,7 @@ final class GoStore implements Store {
         throw new IllegalStateException("the store has no leader; its logs are in " + folder.path());
     }
 
-    /** The leader that a member follows; empty if it knows none, or does not answer yet. */
+    /** The leader that a member follows; empty if it knows none, or does not respond yet. */
     private static String leader(URI store) {
         try (var status = store.resolve("/status").toURL().openStream()) {
             Matcher leader = LEADER.matcher(new String(status.readAllBytes(), StandardCharsets.US_ASCII));
@@ -120,13 +111,14 @@ final class GoStore implements Store {
             for (int i = 0; i < writers; i++) {
                 clients.add(new HttpWriter(leader, "writer-" + i, size));
             }
-            long nodesBefore = cpuNanos(nodes.stream().map(Process::toHandle));
-            long sidecarsBefore = cpuNanos(sidecars.stream().map(ServiceProcess::handle));
+            long nodesBefore =
+                    cpuNanos(nodes.stream().map(node -> node.process().toHandle()));
+            long sidecarsBefore = cpuNanos(sidecars.stream().map(SidecarProcess::handle));
             long start = System.nanoTime();
-            Histogram latencies = WriteLoad.run(clients, TimeUnit.SECONDS.toNanos(seconds));
+            Histogram latencies = WriteLatencies.measure(clients, TimeUnit.SECONDS.toNanos(seconds));
             long nanos = System.nanoTime() - start;
-            long ofSidecars = cpuNanos(sidecars.stream().map(ServiceProcess::handle)) - sidecarsBefore;
-            long ofNodes = cpuNanos(nodes.stream().map(Process::toHandle)) - nodesBefore;
+            long ofSidecars = cpuNanos(sidecars.stream().map(SidecarProcess::handle)) - sidecarsBefore;
+            long ofNodes = cpuNanos(nodes.stream().map(node -> node.process().toHandle())) - nodesBefore;
             return Sample.of(latencies, nanos, ofNodes + ofSidecars, ofSidecars);
         } finally {
             for (HttpWriter client : clients) {
@@ -141,8 +133,8 @@ final class GoStore implements Store {
 
     @Override
     public void close() {
-        nodes.forEach(node -> node.destroyForcibly().onExit().join());
-        sidecars.forEach(ServiceProcess::close);
+        nodes.forEach(ChildProcess::kill);
+        sidecars.forEach(SidecarProcess::close);
         folder.close();
     }
 }

@@ -1,7 +1,8 @@
 package dev.rafthttp.bench.writes;
 
+import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.testkit.Checkout;
-import java.io.IOException;
+import dev.rafthttp.testkit.Command;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,15 +16,13 @@ enum GoTransport {
     /** A request for each message, from process to process. */
     POST;
 
-    /** The store's module file with the other transports, as {@code examples/go-raft} sees it. */
-    private static final String OTHERS = "../../tests/bench/peers/go-raft/store.mod";
+    /** The store's module file with the other transports. */
+    private static final Path OTHERS = Checkout.resolve("tests/bench/peers/go-raft/store.mod");
 
     /**
      * Builds the store. Go does that anew only if something has changed.
-     *
-     * @throws IOException if that fails; Go has said why on standard error
      */
-    Path build() throws IOException, InterruptedException {
+    Path build() {
         Path program = Checkout.resolve("tests/bench")
                 .resolve(this == SIDECAR ? "target/go-raft" : "target/go-raft-others")
                 .toAbsolutePath();
@@ -31,15 +30,10 @@ enum GoTransport {
         if (this != SIDECAR) {
             command.add("-modfile=" + OTHERS);
         }
-        int status = new ProcessBuilder(command)
-                .directory(Checkout.resolve("examples/go-raft").toFile())
-                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start()
-                .waitFor();
-        if (status != 0) {
-            throw new IOException(String.join(" ", command) + " ended with status " + status);
-        }
+        Command.of(command)
+                .in(Checkout.resolve("examples/go-raft"))
+                .timeout(Build.LIMIT)
+                .check();
         return program;
     }
 }

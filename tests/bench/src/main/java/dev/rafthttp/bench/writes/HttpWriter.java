@@ -13,9 +13,9 @@ import java.nio.charset.StandardCharsets;
  * CPU time as the store, which has to share the cores with it.
  */
 final class HttpWriter implements Writer, AutoCloseable {
-    private static final int HEAD_BYTES = 4_096;
+    private static final int HEADER_BYTES = 4_096;
     private static final String OK = "HTTP/1.1 200";
-    private static final String END_OF_HEAD = "\r\n\r\n";
+    private static final String END_OF_HEADERS = "\r\n\r\n";
 
     private final SocketChannel socket;
     private final ByteBuffer request;
@@ -25,9 +25,10 @@ final class HttpWriter implements Writer, AutoCloseable {
     /** @param size of the value, in bytes */
     HttpWriter(URI store, String key, int size) throws IOException {
         this.size = size;
-        String head = "PUT /kv/" + key + " HTTP/1.1\r\nHost: " + store.getAuthority() + "\r\nContent-Length: " + size;
-        request = ByteBuffer.wrap((head + END_OF_HEAD + "x".repeat(size)).getBytes(StandardCharsets.US_ASCII));
-        response = ByteBuffer.allocate(HEAD_BYTES + size);
+        String headers =
+                "PUT /kv/" + key + " HTTP/1.1\r\nHost: " + store.getAuthority() + "\r\nContent-Length: " + size;
+        request = ByteBuffer.wrap((headers + END_OF_HEADERS + "x".repeat(size)).getBytes(StandardCharsets.US_ASCII));
+        response = ByteBuffer.allocate(HEADER_BYTES + size);
         socket = SocketChannel.open(new InetSocketAddress(store.getHost(), store.getPort()));
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
@@ -46,14 +47,14 @@ final class HttpWriter implements Writer, AutoCloseable {
         }
     }
 
-    /** The store answers with the value that it has written. */
+    /** The store responds with the value that it has written. */
     private boolean isWhole() throws IOException {
         String text = text();
-        int head = text.indexOf(END_OF_HEAD);
-        if (head >= 0 && !text.startsWith(OK)) {
+        int headers = text.indexOf(END_OF_HEADERS);
+        if (headers >= 0 && !text.startsWith(OK)) {
             throw new IOException("the store refuses the write: " + text);
         }
-        return head >= 0 && text.length() == head + END_OF_HEAD.length() + size;
+        return headers >= 0 && text.length() == headers + END_OF_HEADERS.length() + size;
     }
 
     private String text() {

@@ -1,7 +1,7 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.link.ServiceProcess;
 import dev.rafthttp.bench.measure.ProcessCpu;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.InputStreamReader;
@@ -18,7 +18,7 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process with three members and their clients. It takes a line for each measurement, and answers with its {@link Sample}.
+ * A process with three members and their clients. It takes a line for each measurement, and responds with its {@link Sample}.
  *
  * <p>A store is a class with a constructor for a folder and the members' ports. It is a {@code BiConsumer} of a key and its
  * value, which returns when the write has been applied, so that stores need nothing of this module.
@@ -47,10 +47,8 @@ public final class LibraryProcess {
     }
 
     private static void run(String[] args) throws Exception {
-        List<Integer> ports = Stream.generate(ServiceProcess::freeUrl)
-                .limit(MEMBERS)
-                .map(URI::getPort)
-                .toList();
+        List<Integer> ports =
+                Stream.generate(FreeUrls::next).limit(MEMBERS).map(URI::getPort).toList();
         Object store =
                 Class.forName(args[0]).getConstructor(Path.class, List.class).newInstance(Path.of(args[1]), ports);
         @SuppressWarnings("unchecked")
@@ -74,7 +72,7 @@ public final class LibraryProcess {
         ProcessCpu cpu = new ProcessCpu();
         long cpuBefore = cpu.nanos();
         long start = System.nanoTime();
-        Histogram latencies = WriteLoad.run(load, TimeUnit.SECONDS.toNanos(seconds));
+        Histogram latencies = WriteLatencies.measure(load, TimeUnit.SECONDS.toNanos(seconds));
         return Sample.of(latencies, System.nanoTime() - start, cpu.nanos() - cpuBefore, 0)
                 .toLine();
     }

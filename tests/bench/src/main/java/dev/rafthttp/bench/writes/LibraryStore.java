@@ -1,12 +1,16 @@
 package dev.rafthttp.bench.writes;
 
+import dev.rafthttp.bench.link.TemporaryFolder;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A store on a Raft library in Java: a {@link LibraryProcess}, which also has the clients. */
@@ -14,10 +18,10 @@ final class LibraryStore implements Store {
     /** As {@code compare} runs its Java processes. */
     private static final List<String> JAVA_OPTIONS = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
-    private static final long END_SECONDS = 10;
+    private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
     private final TemporaryFolder folder = TemporaryFolder.create();
-    private final Process process;
+    private final ChildProcess process;
     private final BufferedReader output;
     private final BufferedWriter input;
 
@@ -28,20 +32,12 @@ final class LibraryStore implements Store {
      * @param size bytes of each value
      */
     LibraryStore(String classPath, String store, int size) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        builder.command().addAll(JAVA_OPTIONS);
-        builder.command()
-                .addAll(List.of(
-                        "-cp",
-                        classPath,
-                        LibraryProcess.class.getName(),
-                        store,
-                        folder.path().toString(),
-                        String.valueOf(size)));
-        process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        output = process.inputReader();
-        input = process.outputWriter();
+        List<Object> words = new ArrayList<>(List.of(Jvm.JAVA));
+        words.addAll(JAVA_OPTIONS);
+        words.addAll(List.of("-cp", classPath, LibraryProcess.class.getName(), store, folder.path(), size));
+        process = Command.of(words).startPiped();
+        output = process.process().inputReader();
+        input = process.process().outputWriter();
         try {
             nextLine();
         } catch (IOException e) {
@@ -69,23 +65,17 @@ final class LibraryStore implements Store {
                 return line;
             }
         }
-        throw new IOException(process.info().commandLine().orElse("the process of a store") + " has ended");
+        throw new IOException(process + " has ended");
     }
 
     @Override
     public void close() {
-        try {
+        try (folder;
+                process) {
             input.close();
-            if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly().waitFor();
-            }
+            process.endsWithin(END_LIMIT);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            process.destroyForcibly();
-            Thread.currentThread().interrupt();
-        } finally {
-            folder.close();
         }
     }
 }

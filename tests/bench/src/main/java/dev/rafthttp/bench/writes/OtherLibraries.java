@@ -1,10 +1,11 @@
 package dev.rafthttp.bench.writes;
 
+import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.WriteLoad;
 import java.io.File;
-import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /** Apache Ratis and SOFAJRaft, in a Maven project of their own, which is built when one of them is first measured. */
@@ -17,25 +18,19 @@ final class OtherLibraries {
      * Builds the stores on these libraries. Maven does that anew only if something has changed.
      *
      * @return the class path of their process. It has only what that needs of this module, whose other libraries are newer
-     * @throws IOException if that fails; Maven has said why
      */
-    static String build() throws IOException, InterruptedException {
+    static String build() {
         Path project = Checkout.resolve("tests/bench").resolve(PROJECT).toAbsolutePath();
-        List<String> command = List.of("mvn", "-q", "-B", "compile");
-        int status = new ProcessBuilder(command)
-                .directory(project.toFile())
-                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start()
-                .waitFor();
-        if (status != 0) {
-            throw new IOException(String.join(" ", command) + " in " + project + " ended with status " + status);
-        }
+        Command.of("mvn", "-q", "-B", "compile")
+                .in(project)
+                .timeout(Build.LIMIT)
+                .check();
         return String.join(
                 File.pathSeparator,
                 project.resolve("target/classes").toString(),
                 project.resolve("target/lib/*").toString(),
                 place(LibraryProcess.class),
+                place(WriteLoad.class),
                 place(Histogram.class));
     }
 

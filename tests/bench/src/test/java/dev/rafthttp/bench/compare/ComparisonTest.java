@@ -140,7 +140,7 @@ class ComparisonTest {
 
     @ParameterizedTest
     @CsvSource({"1000, GOAL_MET", "1001, MET", "5000, MET", "5001, MISSED"})
-    void shouldTellTheGoalFromTheTargetWhenJudging(double measured, Target.Verdict verdict) {
+    void shouldTellTheGoalFromTheTarget(double measured, Target.Verdict verdict) {
         assertThat(Target.atMost(5_000, 1_000).verdict(OptionalDouble.of(measured)))
                 .isEqualTo(verdict);
     }

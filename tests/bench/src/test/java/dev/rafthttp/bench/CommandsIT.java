@@ -11,6 +11,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -21,7 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** The commands in runs too short to measure anything. */
-class CommandsTest {
+@Tag("bench")
+class CommandsIT {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
@@ -117,23 +119,6 @@ class CommandsTest {
     }
 
     @Test
-    void shouldPrintARatioForEachRunAndForAllWhenMetricsAreMeasured() {
-        int status = run("metrics --runs 3 --warm-up 0 --count 301 --window 16".split(" "));
-
-        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString().lines())
-                .hasSize(4)
-                .first()
-                .asString()
-                .matches("rafthttp size=128 n=301  \\d+ msg/s, with metrics [\\d.]+ x the rate, [\\d.]+ x the CPU");
-        assertThat(out.toString().lines())
-                .last()
-                .asString()
-                .matches("with metrics, median and middle half of 3 runs: [\\d.]+ \\([\\d.]+ to [\\d.]+\\) x the rate,"
-                        + " [\\d.]+ \\([\\d.]+ to [\\d.]+\\) x the CPU");
-    }
-
-    @Test
     void shouldPrintALineAMinuteAndWhatBecameOfThemWhenSoaked() {
         int status = run("soak", "--quick");
 
@@ -169,11 +154,6 @@ class CommandsTest {
         "mixed --count 0, --count is 0",
         "peers --from 3 --to 2, --to is 2",
         "soak --minutes 0, --minutes is 0",
-        "metrics --runs 0, --runs is 0",
-        "metrics --count 39, --count is 39",
-        "page --pages 0, --pages is 0",
-        "page --pages 33, --pages is 33",
-        "attacks --rounds 0, --rounds is 0",
         "compare --rounds 0, --rounds is 0",
         "compare --scenarios nothing, nothing",
         "compare --peers pigeon, pigeon",

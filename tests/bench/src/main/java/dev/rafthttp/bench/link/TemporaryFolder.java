@@ -1,4 +1,4 @@
-package dev.rafthttp.bench.writes;
+package dev.rafthttp.bench.link;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,11 +7,15 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A folder for the logs of a store, which is deleted with all that is in it. */
-record TemporaryFolder(Path path) implements AutoCloseable {
+/** A folder for the files of a process, which is deleted with all that is in it. */
+public record TemporaryFolder(Path path) implements AutoCloseable {
 
-    static TemporaryFolder create() throws IOException {
-        return new TemporaryFolder(Files.createTempDirectory("rafthttp-bench-store"));
+    public static TemporaryFolder create() {
+        try {
+            return new TemporaryFolder(Files.createTempDirectory("rafthttp-bench"));
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot create a temporary folder", e);
+        }
     }
 
     @Override

@@ -2,22 +2,24 @@ package dev.rafthttp.bench.library;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.bench.link.ServiceProcess;
+import dev.rafthttp.testkit.FreeUrls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class MicroRaftStoreTest {
+@Tag("bench")
+class MicroRaftStoreIT {
     @ParameterizedTest
     @ValueSource(classes = {MicroRaftOverRafthttp.class, MicroRaftOverGrpc.class})
     void shouldAcknowledgeAWriteWhenItHasALeader(Class<? extends MicroRaftStore> type, @TempDir Path folder)
             throws Exception {
-        List<Integer> ports = Stream.generate(ServiceProcess::freeUrl)
+        List<Integer> ports = Stream.generate(FreeUrls::next)
                 .limit(3)
                 .map(URI::getPort)
                 .toList();

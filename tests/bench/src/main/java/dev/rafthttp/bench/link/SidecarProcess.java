@@ -1,0 +1,85 @@
+package dev.rafthttp.bench.link;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** A {@code bin/rafthttp sidecar} of this checkout, and the URL of its HTTP API. */
+public final class SidecarProcess implements AutoCloseable {
+    private static final Duration START_LIMIT = Duration.ofMinutes(2);
+    private static final Pattern ATTACHED_LANES = Pattern.compile("\"(?:msgapp|message)\": \\{\\s*\"attached\": true");
+    private static final int LANES = 2;
+
+    private final URI node = FreeUrls.next();
+
+    /** Its own folder, because several pairs may run at the same time. */
+    private final TemporaryFolder folder = TemporaryFolder.create();
+
+    private final ChildProcess process;
+
+    /**
+     * Starts the sidecar of one member.
+     *
+     * @param peers the peer URLs of all members, whose IDs count from 1
+     */
+    public SidecarProcess(int index, List<URI> peers) {
+        List<Object> words = new ArrayList<>(List.of(
+                Checkout.resolve("bin/rafthttp"),
+                "sidecar",
+                "--member-id=" + (index + 1),
+                "--cluster-id=1",
+                "--listen-node=" + node,
+                "--log-level=warn"));
+        for (int i = 0; i < peers.size(); i++) {
+            words.add("--peer=" + (i + 1) + "=" + peers.get(i));
+        }
+        process = Command.of(words).in(folder.path()).startInherited();
+    }
+
+    public ProcessHandle handle() {
+        return process.process().toHandle();
+    }
+
+    /** Where the node reaches its API. */
+    public URI node() {
+        return node;
+    }
+
+    /** Waits until both streams to its peer are open. */
+    void awaitAttached() {
+        HttpClient http = HttpClient.newHttpClient();
+        HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
+                .timeout(START_LIMIT)
+                .build();
+        await("streams of the sidecar at " + node)
+                .atMost(START_LIMIT)
+                .failFast(process + " has ended", () -> !process.isAlive())
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> ATTACHED_LANES
+                                .matcher(http.send(status, BodyHandlers.ofString())
+                                        .body())
+                                .results()
+                                .count()
+                        == LANES);
+    }
+
+    @Override
+    public void close() {
+        try (folder;
+                process) {
+            process.terminate();
+        }
+    }
+}
