@@ -52,7 +52,7 @@ class HttpWriterTest {
     @Test
     void shouldWriteAgainOnTheSameConnectionWhenTheStoreHasAnswered() throws Exception {
         try (HttpWriter writer = writer()) {
-            Histogram latencies = WriteLoad.run(List.of(writer), TimeUnit.MILLISECONDS.toNanos(20));
+            Histogram latencies = WriteLatencies.measure(List.of(writer), TimeUnit.MILLISECONDS.toNanos(20));
 
             assertThat(latencies.getTotalCount()).isEqualTo(written.size()).isPositive();
             assertThat(written).containsOnly("PUT /kv/one");
