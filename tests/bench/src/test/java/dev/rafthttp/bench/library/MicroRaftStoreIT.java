@@ -19,10 +19,8 @@ class MicroRaftStoreIT {
     @ValueSource(classes = {MicroRaftOverRafthttp.class, MicroRaftOverGrpc.class})
     void shouldAcknowledgeAWriteWhenItHasALeader(Class<? extends MicroRaftStore> type, @TempDir Path folder)
             throws Exception {
-        List<Integer> ports = Stream.generate(FreeUrls::next)
-                .limit(3)
-                .map(URI::getPort)
-                .toList();
+        List<Integer> ports =
+                Stream.generate(FreeUrls::next).limit(3).map(URI::getPort).toList();
         try (MicroRaftStore store = type.getConstructor(Path.class, List.class).newInstance(folder, ports)) {
             await().atMost(Duration.ofMinutes(1))
                     .ignoreExceptionsInstanceOf(RuntimeException.class)
