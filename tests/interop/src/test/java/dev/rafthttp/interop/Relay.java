@@ -151,10 +151,10 @@ final class Relay implements AutoCloseable {
         return JsonParser.parseString(request("GET", "/v1/safety", "")).getAsJsonObject();
     }
 
-    /** Which streams of members it has nobody to give to, as {@code STAND-IN -> PEER LANE}. */
+    /** Which streams of members it has nobody to give to, as {@code PROXY -> PEER LANE}. */
     List<String> detachedStreams() {
         List<String> detached = new ArrayList<>();
-        for (JsonElement proxy : status().getAsJsonArray("standIns")) {
+        for (JsonElement proxy : status().getAsJsonArray("proxies")) {
             JsonObject member = proxy.getAsJsonObject();
             for (JsonElement each : member.getAsJsonArray("peers")) {
                 JsonObject peer = each.getAsJsonObject();
