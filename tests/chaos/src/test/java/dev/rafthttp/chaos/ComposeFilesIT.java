@@ -1,0 +1,67 @@
+package dev.rafthttp.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.yaml.snakeyaml.Yaml;
+
+/** Whether what users have installed reads the compose files, and the files have what the cluster tests break. */
+@Tag("chaos")
+class ComposeFilesIT {
+    private static final Path ROOT = Checkout.root();
+
+    /** Debian's docker-compose 1.29, and the current one. */
+    static Stream<Arguments> programsAndFiles() {
+        String current = Command.of(ROOT.resolve(".ci/compose"))
+                .timeout(Duration.ofMinutes(5))
+                .check()
+                .strip();
+        return Stream.of("docker-compose", current)
+                .flatMap(program -> Stream.of(Kind.values()).map(kind -> Arguments.of(program, kind)));
+    }
+
+    @ParameterizedTest(name = "{0} {1}")
+    @MethodSource("programsAndFiles")
+    void shouldBeReadWithoutAWarning(String program, Kind kind) {
+        List<Object> words = new ArrayList<>(List.of("env"));
+        words.addAll(kind.environment());
+        words.addAll(List.of(program, "--file", ROOT.resolve(kind.file()), "config"));
+
+        Command.Result result = Command.of(words).run();
+
+        assertThat(result.stderr()).isEmpty();
+        assertThat(result.status()).isZero();
+        assertThat(result.stdout()).contains(kind.node("a"), kind.sidecar("c"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldHaveThreeMembersWithASidecarEach(Kind kind) throws Exception {
+        Map<String, Map<String, Object>> file =
+                new Yaml().load(Files.readString(ROOT.resolve(kind.file()), StandardCharsets.UTF_8));
+
+        assertThat(file.get("services").keySet())
+                .isEqualTo(new TreeSet<>(Stream.of("a", "b", "c")
+                        .flatMap(name -> Stream.of(kind.node(name), kind.sidecar(name)))
+                        .toList()));
+        assertThat(file.get("networks")).containsKey("peers");
+        assertThat(file)
+                .as("docker compose 2 warns of a version, and docker-compose 1.29 needs none")
+                .doesNotContainKey("version");
+    }
+}

@@ -1,0 +1,97 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.interop.follower.EmbeddedFollower;
+import dev.rafthttp.interop.follower.Founders;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A member in Java among etcd's, each of which shows a certificate and asks for the others'. */
+@Tag("etcd")
+class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
+    /**
+     * A connection that etcd refused, or that ended during its handshake. A handshake that took too long may be the fault of a busy
+     * machine: etcd waits 10 s for it since 3.5.33, 3.6.14 and 3.7.1.
+     */
+    private static final Pattern REJECTED = Pattern.compile("rejected connection(?!.*i/o timeout)");
+
+    private static final Pattern CUT = Pattern.compile("connection reset by peer|broken pipe|EOF");
+
+    private final TestCa ca = new TestCa("ca");
+
+    @Override
+    Optional<PeerTls> tls(String name) {
+        return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1").renewingWithin(Duration.ofSeconds(4)));
+    }
+
+    @Override
+    EmbeddedFollower javaMember(String name, Founders founders) {
+        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), filesOf(name));
+    }
+
+    @Test
+    void shouldBeCountedAsAVoterWhenAllVerifyEachOther() throws Exception {
+        assertThat(voters()).contains(java.id().toString()).hasSize(3);
+        put(a, "all-up", 300, 64);
+        put(b, "large", 3, 1_000_000);
+        assertDecodedWhatWasPut();
+
+        EtcdMember leader = leader();
+        EtcdMember follower = other(leader);
+        assertThat(rejected(leader)).isEmpty();
+        outlive(follower, leader, "follower-down");
+
+        assertNoComplaint();
+        assertThat(rejected(follower)).isEmpty();
+        // The follower may have been killed during a handshake.
+        assertThat(rejected(leader)).allMatch(CUT.asPredicate());
+        await().untilAsserted(() -> assertThat(java.status().peers()).hasSize(2).allSatisfy(peer -> {
+            assertThat(peer.urls().get(0).getScheme()).isEqualTo("https");
+            assertThat(peer.lanes().get(Lane.MESSAGE).attached()).isTrue();
+            assertThat(peer.probe().filter(ProbeStatus::healthy)).isPresent();
+        }));
+        assertThat(java.removals()).isEmpty();
+    }
+
+    @Test
+    void shouldRenewTheStreamsOfBothDirectionsWhenItGetsANewCertificate() {
+        awaitFourStreamsOfEachMember(Instant.EPOCH);
+        Instant renewed = Instant.now();
+
+        ca.mutual(folder, "tls-c", "127.0.0.1");
+
+        awaitFourStreamsOfEachMember(renewed);
+        put(a, "renewed", 100, 64);
+        assertDecodedWhatWasPut();
+    }
+
+    private static List<String> rejected(EtcdMember member) throws IOException {
+        return Files.readAllLines(member.log()).stream()
+                .filter(REJECTED.asPredicate())
+                .toList();
+    }
+
+    private void awaitFourStreamsOfEachMember(Instant since) {
+        for (EtcdMember member : List.of(a, b)) {
+            await().atMost(Duration.ofMinutes(2))
+                    .untilAsserted(() -> assertThat(LogScan.lines(member.name(), member.log(), since))
+                            .filteredOn(line -> line.message().startsWith("established TCP streaming connection"))
+                            .filteredOn(line -> line.text().contains(java.id().toString()))
+                            .hasSizeGreaterThanOrEqualTo(4));
+        }
+    }
+}

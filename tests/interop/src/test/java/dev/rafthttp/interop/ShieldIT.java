@@ -1,0 +1,152 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What one member sends can end the process of an etcd that reads it, and does not get past a relay. */
+@Tag("etcd")
+class ShieldIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    /** An AppEntries frame of more entries than fit into any memory. */
+    private static final byte[] ABSURD_COUNT =
+            ByteBuffer.allocate(9).put((byte) 1).putLong(Long.MAX_VALUE).array();
+
+    /** A MsgApp frame of five bytes that are no message. */
+    private static final byte[] NO_MESSAGE = ByteBuffer.allocate(14)
+            .put((byte) 2)
+            .putLong(5)
+            .put(new byte[] {-1, -1, -1, -1, -1})
+            .array();
+
+    private final EtcdRelease release = EtcdRelease.forTests();
+
+    @TempDir
+    private Path folder;
+
+    private static String clusterOf(EtcdCluster cluster) {
+        return Long.toHexString(Long.parseUnsignedLong(cluster.etcdctl()
+                .json("member", "list")
+                .getAsJsonObject()
+                .getAsJsonObject("header")
+                .get("cluster_id")
+                .getAsString()));
+    }
+
+    private static List<EtcdMember> others(EtcdCluster cluster) {
+        return List.of(cluster.member("a"), cluster.member("b"));
+    }
+
+    @Test
+    void shouldEndEtcdWhenAMemberSendsAnAbsurdCountWithoutARelay() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.DIRECT, folder)) {
+            String id = clusterOf(cluster);
+            EtcdMember evil = cluster.member("c");
+            evil.process().kill();
+
+            try (EvilMember member = new EvilMember(evil.urls().real(), release.clusterVersion(), id, ABSURD_COUNT)) {
+                await().atMost(PATIENCE).until(() -> member.served() > 0);
+                await().atMost(PATIENCE)
+                        .until(() -> others(cluster).stream()
+                                .anyMatch(each -> !each.process().isAlive()));
+            }
+        }
+    }
+
+    @Test
+    void shouldKeepEtcdAliveWhenAMemberSendsWhatEndsItThroughARelay() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, folder)) {
+            String id = clusterOf(cluster);
+            EtcdMember evil = cluster.member("c");
+            MemberId from = MemberId.parse(cluster.idOf(evil));
+            evil.process().kill();
+
+            assertSurvive(cluster, evil, release.clusterVersion(), id, ABSURD_COUNT);
+            assertSurvive(cluster, evil, release.clusterVersion(), id, NO_MESSAGE);
+            assertSurvive(cluster, evil, "x", id, new byte[0]);
+            assertSurviveWrongWireType(cluster, evil, from, id);
+            assertSurviveAbsurdSnapshot(cluster, from, id);
+        }
+    }
+
+    /** A MsgApp that Java can decode, and whose term comes as bytes. */
+    private void assertSurviveWrongWireType(EtcdCluster cluster, EtcdMember evil, MemberId from, String id)
+            throws Exception {
+        byte[] message = Message.newBuilder()
+                .setType(MessageType.MsgApp)
+                .setFrom(from.value())
+                .setTo(MemberId.parse(cluster.idOf(cluster.member("a"))).value())
+                .mergeFrom(new byte[] {0x22, 0})
+                .build()
+                .toByteArray();
+        byte[] frame = ByteBuffer.allocate(9 + message.length)
+                .put((byte) 2)
+                .putLong(message.length)
+                .put(message)
+                .array();
+        try (EvilMember member = new EvilMember(evil.urls().real(), release.clusterVersion(), id, frame)) {
+            await().atMost(PATIENCE)
+                    .until(() -> member.served() > 0
+                            && cluster.topology()
+                                    .relays()
+                                    .get(0)
+                                    .status()
+                                    .toString()
+                                    .contains("\"malformed\""));
+        }
+        assertHealthy(cluster);
+    }
+
+    /** A snapshot that announces a message of 1 TiB, asked for in each way that etcd would understand. */
+    private void assertSurviveAbsurdSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
+        URI frontend = cluster.member("a").urls().frontend();
+        for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
+            try (Socket socket = new Socket(frontend.getHost(), frontend.getPort())) {
+                String headers = line + " HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\nX-Server-From: "
+                        + from + "\r\nX-Server-Version: " + release.clusterVersion()
+                        + "\r\nX-Etcd-Cluster-ID: " + id + "\r\n\r\n";
+                socket.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
+                socket.getOutputStream()
+                        .write(ByteBuffer.allocate(8).putLong(1L << 40).array());
+                assertThat(socket.getInputStream().readNBytes(11))
+                        .as(line)
+                        .asString()
+                        .isEqualTo("HTTP/1.1 40");
+            }
+        }
+        assertHealthy(cluster);
+    }
+
+    private void assertSurvive(EtcdCluster cluster, EtcdMember evil, String version, String id, byte[] stream)
+            throws Exception {
+        try (EvilMember member = new EvilMember(evil.urls().real(), version, id, stream)) {
+            await().atMost(PATIENCE).until(() -> member.served() >= 2);
+        }
+        assertHealthy(cluster);
+    }
+
+    private static void assertHealthy(EtcdCluster cluster) {
+        assertThat(others(cluster)).allMatch(each -> each.process().isAlive());
+        // If the member that was killed was the leader, the first write may come before the election.
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThatCode(
+                                () -> cluster.etcdctl(cluster.member("a")).run("put", "key", "value"))
+                        .doesNotThrowAnyException());
+    }
+}
