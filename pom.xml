@@ -767,7 +767,7 @@
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                     <!-- In tests only what is surely wrong: its warnings there are about style, and a null there fails the
                          test, as it should. -->
-                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/generated-(test-)?sources/.* ${errorprone.checks} -Xep:NullAway:OFF</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/generated-(test-)?sources/.* ${errorprone.checks} -Xep:NullAway:OFF -Xep:RequireExplicitNullMarking:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

@@ -20,6 +20,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Here and not in the parent, or jetcd would get some of it in the tests against etcd. -->
     <grpc.version>1.85.1</grpc.version>
+    <surefire.skip>${skipTests}</surefire.skip>
   </properties>
 
   <dependencies>

@@ -21,6 +21,7 @@
     <maven.install.skip>true</maven.install.skip>
     <jetcd.version>0.8.6</jetcd.version>
     <netty.version>4.2.7.Final</netty.version>
+    <surefire.skip>${skipTests}</surefire.skip>
   </properties>
 
   <dependencyManagement>

@@ -99,8 +99,8 @@ public final class MemoryBudget {
 
     private void checkRoom(long more, long taken) {
         if (more > maxBytes - taken) {
-            throw new NoRoomException("memory limit exceeded, " + more + " more bytes do not fit: " + what + " has " + taken + " of at most "
-                    + maxBytes + " bytes");
+            throw new NoRoomException("memory limit exceeded, " + more + " more bytes do not fit: " + what + " has "
+                    + taken + " of at most " + maxBytes + " bytes");
         }
     }
 

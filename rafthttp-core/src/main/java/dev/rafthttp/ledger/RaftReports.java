@@ -50,7 +50,8 @@ public final class RaftReports {
 
     /** A peer became slow, or is no longer slow. */
     public void slow(MemberId peer, LinkStatus link) {
-        reportInTurn("peer " + peer + " is " + (link.slow() ? "slow" : "no longer slow"), () -> raft.reportSlow(peer, link));
+        reportInTurn(
+                "peer " + peer + " is " + (link.slow() ? "slow" : "no longer slow"), () -> raft.reportSlow(peer, link));
     }
 
     /** The sending of a snapshot has ended. */

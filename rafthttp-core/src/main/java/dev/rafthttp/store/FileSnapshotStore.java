@@ -116,14 +116,14 @@ public final class FileSnapshotStore implements SnapshotStore {
         FileStore disk = Files.getFileStore(folder);
         long keptFree = keptFree(disk);
         if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {
-            throw new IOException("not enough space for snapshot data: " + disk.getUsableSpace() + " bytes are free on the disk of "
-                    + folder + ", of which " + keptFree + " stay free");
+            throw new IOException("not enough space for snapshot data: " + disk.getUsableSpace()
+                    + " bytes are free on the disk of " + folder + ", of which " + keptFree + " stay free");
         }
         if (maxBytes < Long.MAX_VALUE) {
             long stored = storedBytes();
             if (stored >= maxBytes) {
-                throw new IOException(
-                        "not enough space for snapshot data: " + folder + " has " + stored + " of at most " + maxBytes + " bytes");
+                throw new IOException("not enough space for snapshot data: " + folder + " has " + stored
+                        + " of at most " + maxBytes + " bytes");
             }
         }
     }

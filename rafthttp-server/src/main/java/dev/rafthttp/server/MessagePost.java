@@ -116,7 +116,8 @@ final class MessagePost implements ContentReader.Sink {
 
     private static RefusedException noRoom(OutOfMemoryError cause) {
         return noRoom(new NoRoomException(
-                "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(), cause));
+                "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(),
+                cause));
     }
 
     private static RefusedException noRoom(NoRoomException cause) {

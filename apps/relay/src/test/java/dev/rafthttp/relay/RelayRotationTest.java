@@ -2,7 +2,6 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
@@ -210,7 +209,7 @@ class RelayRotationTest {
                 Relays.options(
                         new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
                         // No stream may end because the machine is busy.
-Limits.OF_JVM.withPeerTimeout(LIMIT),
+                        Limits.OF_JVM.withPeerTimeout(LIMIT),
                         Experiment.NONE,
                         Relays.member(Relays.A, frontendOfA, toA),
                         Relays.member(Relays.B, frontendOfB, toB)));

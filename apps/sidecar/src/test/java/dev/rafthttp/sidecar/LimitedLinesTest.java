@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.LogLines;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;

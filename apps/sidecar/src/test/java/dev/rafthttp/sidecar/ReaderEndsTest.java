@@ -1,10 +1,10 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.testkit.LogLines;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;

@@ -27,11 +27,7 @@ class ComposeFilesIT {
 
     /** Debian's docker-compose 1.29, and the current one. */
     static Stream<Arguments> programsAndFiles() {
-        String current = Command.of(ROOT.resolve(".ci/compose"))
-                .timeout(Duration.ofMinutes(5))
-                .check()
-                .strip();
-        return Stream.of("docker-compose", current)
+        return Stream.of("docker-compose", "docker compose")
                 .flatMap(program -> Stream.of(Kind.values()).map(kind -> Arguments.of(program, kind)));
     }
 
@@ -40,7 +36,8 @@ class ComposeFilesIT {
     void shouldBeReadWithoutAWarning(String program, Kind kind) {
         List<Object> words = new ArrayList<>(List.of("env"));
         words.addAll(kind.environment());
-        words.addAll(List.of(program, "--file", ROOT.resolve(kind.file()), "config"));
+        words.addAll(List.of(program.split(" ")));
+        words.addAll(List.of("--file", ROOT.resolve(kind.file()), "config"));
 
         Command.Result result = Command.of(words).run();
 

@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.TransportConfig;
-import java.util.Optional;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.TransportConfig;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Limits what messages, peers, unauthenticated clients and users of the HTTP API may use in a process.
@@ -35,7 +35,8 @@ public record Limits(
             AccessLimits.OF_JVM.strangers(),
             8,
             256,
-            Long.MAX_VALUE, Optional.empty());
+            Long.MAX_VALUE,
+            Optional.empty());
 
     /** A copy with other limits for the memory of messages. */
     public Limits withHeap(HeapLimits limits) {
@@ -54,7 +55,8 @@ public record Limits(
 
     /** A copy with another timeout for peers. */
     public Limits withPeerTimeout(Duration timeout) {
-        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, Optional.of(timeout));
+        return new Limits(
+                heap, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, Optional.of(timeout));
     }
 
     /** Sets those of the limits that a transport enforces. */

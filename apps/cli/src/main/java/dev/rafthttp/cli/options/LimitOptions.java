@@ -204,7 +204,8 @@ public class LimitOptions {
                         MAX_NODE_CONNECTIONS, nodeConnections, 8, MOST_CONNECTIONS, usual.apiConnections(), errors),
                 Values.number(MAX_NODE_READERS, nodeReaders, 1, MOST_CONNECTIONS, usual.apiReaders(), errors),
                 Values.number(MAX_PEERS, peers, 1, MOST_CONNECTIONS, usual.peers(), errors),
-                usual.snapshotBytes(), usual.peerTimeout());
+                usual.snapshotBytes(),
+                usual.peerTimeout());
     }
 
     private AccessLimits access(ValidationErrors errors) {

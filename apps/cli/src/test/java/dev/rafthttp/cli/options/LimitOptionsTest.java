@@ -1,6 +1,5 @@
 package dev.rafthttp.cli.options;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +9,7 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -107,7 +107,8 @@ class LimitOptionsTest {
                         Limits.OF_JVM.apiConnections(),
                         3,
                         256,
-                        Long.MAX_VALUE, Optional.empty()));
+                        Long.MAX_VALUE,
+                        Optional.empty()));
         assertThat(errors.isEmpty()).isTrue();
     }
 
