@@ -76,10 +76,6 @@ public record Logs(boolean json, String level) {
         others.forEach(name -> context.getLogger(name).setLevel(chosen));
     }
 
-    /**
-     * Jetty's level is higher than this project's, because at info Jetty logs how its own objects start and stop, and
-     * at debug what it does with every byte.
-     */
     /** The line with the names of members; the line itself if it has none. */
     static ILoggingEvent named(ILoggingEvent line, LogNames names) {
         String text = line.getFormattedMessage();
@@ -103,6 +99,10 @@ public record Logs(boolean json, String level) {
         return copy;
     }
 
+    /**
+     * Jetty's level is higher than this project's, because at info Jetty logs how its own objects start and stop, and
+     * at debug what it does with every byte.
+     */
     private static Level ofJetty(Level chosen) {
         if (chosen.equals(Level.TRACE)) {
             return Level.TRACE;

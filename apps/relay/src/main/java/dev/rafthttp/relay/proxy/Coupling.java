@@ -65,7 +65,7 @@ final class Coupling {
     private final AtomicInteger waiting = new AtomicInteger();
 
     // Owned by the thread that handles events.
-    private final List<CompletableFuture<Void>> unread = new ArrayList<>();
+    private final List<Runnable> unread = new ArrayList<>();
     private State state = State.IDLE;
     private @Nullable StreamRequest asked;
     private boolean sinkOpen;
@@ -263,17 +263,18 @@ final class Coupling {
     /** Completes when both halves are open. If the sink does not open in time, the source is closed instead. */
     CompletionStage<Void> whenAttached() {
         CompletableFuture<Void> readable = new CompletableFuture<>();
+        Runnable reader = () -> readable.complete(null);
         act(() -> {
-            unread.add(readable);
+            unread.add(reader);
             if (!attached) {
-                timer.after(REOPENING, () -> act(() -> giveUpOnSink(readable)));
+                timer.after(REOPENING, () -> act(() -> giveUpOnSink(reader)));
             }
         });
         return readable;
     }
 
-    private void giveUpOnSink(CompletableFuture<Void> readable) {
-        if (unread.remove(readable) && state == State.OPEN) {
+    private void giveUpOnSink(Runnable reader) {
+        if (unread.remove(reader) && state == State.OPEN) {
             closeBoth(new PeerUnreachableException("the stream to the reader of " + link + " has not opened"));
         }
     }
@@ -415,7 +416,7 @@ final class Coupling {
             listener.detached(link, cause == null ? new PeerUnreachableException("closed") : cause);
         }
         while (attached && !unread.isEmpty()) {
-            unread.remove(0).complete(null);
+            unread.remove(0).run();
         }
     }
 
