@@ -81,7 +81,7 @@
     <!-- Most runners end before the second compiler pays. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- How many test JVMs a module runs at the same time. Most of what a test does is wait. -->
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
     <it.forks>2</it.forks>
     <!-- A JUnit tag expression that selects integration tests. Those with a tag belong to a part of .ci/run full. -->
     <it.tags>none()</it.tags>

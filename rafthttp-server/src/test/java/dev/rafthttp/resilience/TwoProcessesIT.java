@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Two processes that both use the ID of member 2. */
-class TwoProcessesTest {
+class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
     private final LogLines refusals = LogLines.named("dev.rafthttp.server.ClusterGuard");

@@ -34,7 +34,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** A node is away while its peers send: the messages that wait for it hold no thread, and do not stop anything else. */
-class AbsentNodeTest extends SidecarFixture {
+class AbsentNodeIT extends SidecarFixture {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A header that cannot be read is a client error, in the relay's API and at its frontends. */
-class RelayOddHeadersTest {
+class RelayOddHeadersIT {
     private final URI frontend = Relays.freeUrl();
     private HttpServer member;
     private Relay relay;

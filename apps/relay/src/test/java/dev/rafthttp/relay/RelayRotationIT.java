@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The CA is changed while messages pass through relays. Like etcd, the members never open a stream again by themselves. */
-class RelayRotationTest {
+class RelayRotationIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration NEVER = Duration.ofDays(10_000);
 

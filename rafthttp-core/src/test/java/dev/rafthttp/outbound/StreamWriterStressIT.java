@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * return: every message is written once, in order, or accounted for as lost.
  */
 @Timeout(120)
-class StreamWriterStressTest {
+class StreamWriterStressIT {
     private static final int SENDERS = 4;
     private static final int MESSAGES_A_SENDER = 50_000;
     private static final Duration PATIENCE = Duration.ofSeconds(20);

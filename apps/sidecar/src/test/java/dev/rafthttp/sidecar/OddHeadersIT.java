@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A header that cannot be read is a client error, at both sides of a sidecar. */
-class OddHeadersTest extends SidecarFixture {
+class OddHeadersIT extends SidecarFixture {
     @BeforeEach
     void start() throws Exception {
         a();

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Connections are cut again and again while messages flow on both lanes. */
-class BrokenStreamTest {
+class BrokenStreamIT {
     private static final long SEED = 20261124;
     private static final int CUTS = 200;
 

@@ -16,7 +16,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Streams that peers open and close leave nothing behind, in whichever way they end. */
-class OutboundLeakTest {
+class OutboundLeakIT {
     private static final int WARM_UP = 30;
     private static final int CYCLES = 250;
 

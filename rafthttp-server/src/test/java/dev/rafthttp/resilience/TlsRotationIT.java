@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files of peer TLS change while streams are open. */
-class TlsRotationTest {
+class TlsRotationIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /** No stream may end because the machine is busy. */
