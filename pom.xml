@@ -82,7 +82,7 @@
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <!-- How many test JVMs a module runs at the same time. Most of what a test does is wait. -->
     <test.forks>3</test.forks>
-    <it.forks>2</it.forks>
+    <it.forks>3</it.forks>
     <!-- A JUnit tag expression that selects integration tests. Those with a tag belong to a part of .ci/run full. -->
     <it.tags>none()</it.tags>
     <skipTests>false</skipTests>

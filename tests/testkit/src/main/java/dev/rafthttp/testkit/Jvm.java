@@ -19,11 +19,16 @@ public final class Jvm {
 
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 
+    private static final String LOG_CONFIGURATION = "-Dlogback.configurationFile=dev/rafthttp/testkit/logback.xml";
+
     private Jvm() {}
 
     /** Runs the main method of a class. */
     public static Command main(List<String> options, Class<?> main, List<String> arguments) {
-        return java(options, CLASS_PATH, main.getName(), arguments);
+        // Without a configuration, logback prints every debug line to standard output.
+        List<String> all = Stream.concat(Stream.of(LOG_CONFIGURATION), options.stream())
+                .toList();
+        return java(all, CLASS_PATH, main.getName(), arguments);
     }
 
     /** Runs {@code rafthttp ARGUMENT...}. The module of the test must depend on rafthttp-cli. */

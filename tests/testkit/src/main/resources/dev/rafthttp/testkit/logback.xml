@@ -1,6 +1,7 @@
 <configuration>
   <!-- The log of tests. Maven writes it to a file beside the report of each test class. -->
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
+    <target>System.err</target>
     <encoder>
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0}: %msg%n</pattern>
     </encoder>
