@@ -17,10 +17,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Peers that stop answering without closing their connections. */
 class DeadPeerIT {
@@ -56,9 +58,10 @@ class DeadPeerIT {
     }
 
     @Test
-    void shouldReportUnreachableAndRecoverWhenAProcessIsPaused() throws IOException, InterruptedException {
+    void shouldReportUnreachableAndRecoverWhenAProcessIsPaused(@TempDir Path folder)
+            throws IOException, InterruptedException {
         try (ChildProcess peer =
-                        Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped();
+                        Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped(folder.resolve("log"));
                 BufferedReader out = peer.process().inputReader();
                 TestMember sender = new TestMember(1, (lane, message) -> {})) {
             URI url = URI.create(out.readLine());

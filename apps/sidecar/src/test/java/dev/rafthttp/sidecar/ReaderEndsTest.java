@@ -18,7 +18,7 @@ class ReaderEndsTest extends SidecarFixture {
     private static final byte[] READ =
             "GET /v1/messages HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    private final CapturedLines jetty = new CapturedLines("org.eclipse.jetty");
+    private final LogLines jetty = LogLines.named("org.eclipse.jetty");
     private final LogLines node = LogLines.named("dev.rafthttp.sidecar");
 
     @AfterEach
@@ -56,7 +56,7 @@ class ReaderEndsTest extends SidecarFixture {
         }
 
         assertThat(node.texts()).noneMatch(line -> line.contains("null"));
-        assertThat(jetty.lines()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
+        assertThat(jetty.texts()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
     }
 
     @Test
@@ -85,7 +85,7 @@ class ReaderEndsTest extends SidecarFixture {
                         .endsWith("\r\n\r\n");
             }
             awaitEnds(2);
-            assertThat(jetty.lines()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
+            assertThat(jetty.texts()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
         } catch (SocketException e) {
             throw new AssertionError("the connection of the reader that was replaced was cut", e);
         }

@@ -26,8 +26,8 @@ public final class Jvm {
     /** Runs the main method of a class. */
     public static Command main(List<String> options, Class<?> main, List<String> arguments) {
         // Without a configuration, logback prints every debug line to standard output.
-        List<String> all = Stream.concat(Stream.of(LOG_CONFIGURATION), options.stream())
-                .toList();
+        List<String> all =
+                Stream.concat(Stream.of(LOG_CONFIGURATION), options.stream()).toList();
         return java(all, CLASS_PATH, main.getName(), arguments);
     }
 
