@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import ch.qos.logback.classic.Level;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -56,7 +57,7 @@ class ReaderEndsTest extends SidecarFixture {
         }
 
         assertThat(node.texts()).noneMatch(line -> line.contains("null"));
-        assertThat(jetty.texts()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
+        assertThat(jetty.all()).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
     }
 
     @Test
@@ -85,7 +86,7 @@ class ReaderEndsTest extends SidecarFixture {
                         .endsWith("\r\n\r\n");
             }
             awaitEnds(2);
-            assertThat(jetty.texts()).noneMatch(line -> line.startsWith("WARN") || line.startsWith("ERROR"));
+            assertThat(jetty.all()).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
         } catch (SocketException e) {
             throw new AssertionError("the connection of the reader that was replaced was cut", e);
         }

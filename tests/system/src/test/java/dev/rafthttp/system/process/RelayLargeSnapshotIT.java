@@ -46,7 +46,7 @@ class RelayLargeSnapshotIT {
             String response = send(connect(frontend));
 
             assertThat(response).startsWith("HTTP/1.1 204 ");
-            assertThat(received).hasValue(GIB + Relays.snapshotHead().length);
+            assertThat(received).hasValue(GIB + Relays.snapshotHeader().length);
             relay.process().destroy();
             assertThat(relay.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
             assertThat(relay.process().exitValue()).isZero();
@@ -87,7 +87,7 @@ class RelayLargeSnapshotIT {
             out.write(
                     ascii(
                             "POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Server-From: b\r\nTransfer-Encoding: chunked\r\n\r\n"));
-            byte[] head = Relays.snapshotHead();
+            byte[] head = Relays.snapshotHeader();
             out.write(ascii(Integer.toHexString(head.length) + "\r\n"));
             out.write(head);
             out.write(ascii("\r\n"));

@@ -95,7 +95,7 @@ class RelayOutOfMemoryIT {
                 Endpoint.of(
                         FRONTEND,
                         "POST /raft/snapshot" + FROM_PEER,
-                        Relays.snapshotHead(),
+                        Relays.snapshotHeader(),
                         "sidecar.relay.forwarding.PostInspector.peek",
                         200),
                 Endpoint.get(FRONTEND, "/version", "sidecar.relay.forwarding.RelayedRequest.<init>"),
