@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar;
 
-import ch.qos.logback.classic.Level;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;

@@ -28,7 +28,7 @@ public final class RelayFaults implements PostFaults {
     private final Traffic traffic;
 
     /**
-     * @param onward sends a message by the member proxy of its sender
+     * @param onward sends a message by the proxy of its sender
      * @param streams gives the streams of a member's proxy, if there is one now
      */
     public RelayFaults(

@@ -388,7 +388,7 @@ public final class PostInspector {
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "refused a post of {} from member {} to member {}, which came from {} at {} to the member proxy of"
+                    "refused a post of {} from member {} to member {}, which came from {} at {} to the proxy of"
                             + " member {}: {}; {} more since the last such line",
                     message.getType(),
                     Long.toHexString(message.getFrom()),

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * member proxy to B. This holds in both forms of a relay.
  */
 final class Couplings {
-    /** What the member proxy of a member announces until the member has announced its own version. */
+    /** What the proxy of a member announces until the member has announced its own version. */
     static final ServerVersion UNTOLD = new ServerVersion(3, 6, 0);
 
     private final Topology topology;
@@ -47,7 +47,7 @@ final class Couplings {
         this.events = events;
     }
 
-    /** The coupler for the member proxy of a member. */
+    /** The coupler for the proxy of a member. */
     StreamCoupler of(MemberId proxied) {
         return new ProxyCoupler(proxied);
     }

@@ -215,6 +215,6 @@ public final class MemberProxy implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "member proxy of " + member + ", " + transport;
+        return "proxy of " + member + ", " + transport;
     }
 }

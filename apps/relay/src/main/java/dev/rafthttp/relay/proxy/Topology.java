@@ -32,12 +32,12 @@ public record Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI
         return local.isPresent() && local.get().equals(id);
     }
 
-    /** Where the member proxy of a member listens. */
+    /** Where the proxy of a member listens. */
     public List<URI> listens(RelayMember member) {
         return isLocal(member.id()) ? List.of(listenUplink.orElseThrow()) : member.frontends();
     }
 
-    /** Whether the member proxy of one member talks to the other member. */
+    /** Whether the proxy of one member talks to the other member. */
     boolean arePeers(MemberId proxied, MemberId other) {
         return !proxied.equals(other) && (local.isEmpty() || isLocal(proxied) || isLocal(other));
     }

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.system.process.Shortages.Endpoint;
+import dev.rafthttp.system.process.OutOfMemoryFixture.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -40,13 +40,13 @@ class OutOfMemoryIT {
     /** So large that what it becomes is looked at before it is decoded. */
     private static final ByteString CONTEXT = ByteString.copyFrom(new byte[1 << 10]);
 
-    private static Shortages sidecar;
+    private static OutOfMemoryFixture sidecar;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         Path snapshots = Files.createDirectories(folder.resolve("snapshots"));
         Files.write(snapshots.resolve("0000000000000007-00000000000004b0.snap.db"), new byte[1 << 10]);
-        sidecar = new Shortages(
+        sidecar = new OutOfMemoryFixture(
                 List.of(
                         "sidecar",
                         "--member-id=a",
@@ -135,14 +135,14 @@ class OutOfMemoryIT {
         byte[] all = "{\"peers\": {\"b\": {\"urls\": [\"http://127.0.0.1:1\"]}}, \"removed\": []}"
                 .getBytes(StandardCharsets.UTF_8);
         return Stream.of(
-                Endpoint.get(NODE, "/healthz", "sidecar.http.Json.ok"),
-                Endpoint.of(NODE, "GET /readyz", new byte[0], "sidecar.http.Json.errorOf", 503),
-                Endpoint.get(NODE, "/version", "sidecar.http.Json.get"),
+                Endpoint.get(NODE, "/healthz", "admin.http.Json.ok"),
+                Endpoint.of(NODE, "GET /readyz", new byte[0], "admin.http.Json.errorOf", 503),
+                Endpoint.get(NODE, "/version", "admin.http.Json.get"),
                 Endpoint.get(NODE, "/v1/status", "sidecar.status.NodeStatus.whole"),
                 Endpoint.get(NODE, "/v1/peers", "sidecar.peers.Peers.all"),
                 Endpoint.get(NODE, "/v1/peers/b", "sidecar.peers.Peers.find"),
                 Endpoint.of(NODE, "PUT /v1/peers/c" + JSON, peer, "sidecar.peers.NodePeer.parse", 200),
-                Endpoint.of(NODE, "DELETE /v1/peers/c", new byte[0], "sidecar.http.PathId.parse", 204),
+                Endpoint.of(NODE, "DELETE /v1/peers/c", new byte[0], "admin.http.PathId.parse", 204),
                 Endpoint.of(NODE, "PUT /v1/peers" + JSON, all, "sidecar.peers.PeerSet.parse", 200));
     }
 
@@ -152,15 +152,14 @@ class OutOfMemoryIT {
         byte[] noJson = "{\"type\": ]}".getBytes(StandardCharsets.UTF_8);
         return Stream.of(
                 Endpoint.of(NODE, "POST /v1/messages" + OCTETS, frame, "codec.DecodedSize.of", 200),
-                Endpoint.of(NODE, "POST /v1/messages" + JSON, json, "sidecar.json.MessageJson.parse", 200),
-                Endpoint.of(NODE, "POST /v1/messages" + JSON, noJson, "sidecar.http.RefusedBody.answer", 400),
+                Endpoint.of(NODE, "POST /v1/messages" + JSON, json, "admin.json.MessageJson.parse", 200),
+                Endpoint.of(NODE, "POST /v1/messages" + JSON, noJson, "admin.http.RefusedBody.respond", 400),
                 Endpoint.get(NODE, "/v1/messages", "sidecar.messages.FrameBatch.add")
                         .after(OutOfMemoryIT::receive),
                 Endpoint.get(NODE, "/v1/messages\nAccept: application/json", "sidecar.messages.JsonBatch.add")
                         .after(OutOfMemoryIT::receive),
-                Endpoint.get(NODE, "/v1/events", "sidecar.events.EventPages.next")
-                        .lasting(),
-                Endpoint.get(NODE, "/v1/tap", "sidecar.tap.TapQueue.next").lasting());
+                Endpoint.get(NODE, "/v1/events", "admin.events.EventPages.next").lasting(),
+                Endpoint.get(NODE, "/v1/tap", "admin.tap.TapQueue.next").lasting());
     }
 
     static Stream<Endpoint> snapshots() {
@@ -170,13 +169,13 @@ class OutOfMemoryIT {
                 Endpoint.of(NODE, "POST /v1/snapshots" + OCTETS, snapshot, "codec.DecodedSize.of", 502),
                 Endpoint.of(
                         NODE, "POST /v1/snapshots" + OCTETS, snapshot, "sidecar.snapshots.PostedSnapshot.sending", 502),
-                Endpoint.get(NODE, database, "sidecar.snapshots.OpenDatabase.open"),
-                Endpoint.get(NODE, database, "sidecar.snapshots.OpenDatabase.writeTo"),
+                Endpoint.get(NODE, database, "sidecar.snapshots.OpenSnapshotData.open"),
+                Endpoint.get(NODE, database, "sidecar.snapshots.OpenSnapshotData.writeTo"),
                 Endpoint.of(
                         NODE,
                         "DELETE /v1/snapshots/1-1",
                         new byte[0],
-                        "sidecar.snapshots.ReceivedDatabases.delete",
+                        "sidecar.snapshots.ReceivedSnapshots.delete",
                         404));
     }
 

@@ -4,7 +4,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.system.process.Shortages.Endpoint;
+import dev.rafthttp.system.process.OutOfMemoryFixture.Endpoint;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,7 +31,7 @@ class RelayOutOfMemoryIT {
     private static final String JSON = "\nContent-Type: application/json";
 
     private static HttpServer member;
-    private static Shortages relay;
+    private static OutOfMemoryFixture relay;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
@@ -43,7 +43,7 @@ class RelayOutOfMemoryIT {
             exchange.close();
         });
         member.start();
-        relay = new Shortages(
+        relay = new OutOfMemoryFixture(
                 List.of(
                         "relay",
                         "--initial-cluster=a=" + FRONTEND + ",b=" + Relays.freeUrl(),
@@ -69,17 +69,16 @@ class RelayOutOfMemoryIT {
                         + "\", \"target\": \"http://127.0.0.1:1\"}")
                 .getBytes(StandardCharsets.UTF_8);
         return Stream.of(
-                Endpoint.get(NODE, "/healthz", "sidecar.http.Json.ok"),
-                Endpoint.get(NODE, "/readyz", "sidecar.http.Json.ok"),
-                Endpoint.get(NODE, "/version", "sidecar.http.Json.get"),
-                Endpoint.get(NODE, "/v1/status", "sidecar.relay.RelayStatus.whole"),
-                Endpoint.get(NODE, "/v1/events", "sidecar.events.EventPages.next")
-                        .lasting(),
-                Endpoint.get(NODE, "/v1/tap", "sidecar.tap.TapQueue.next").lasting(),
-                Endpoint.get(NODE, "/v1/members", "sidecar.relay.Membership.all"),
-                Endpoint.get(NODE, "/v1/members/a", "sidecar.relay.Membership.find"),
-                Endpoint.of(NODE, "PUT /v1/members/c" + JSON, put, "sidecar.relay.MemberDocument.parse", 200),
-                Endpoint.of(NODE, "DELETE /v1/members/c", new byte[0], "sidecar.http.PathId.parse", 204));
+                Endpoint.get(NODE, "/healthz", "admin.http.Json.ok"),
+                Endpoint.get(NODE, "/readyz", "admin.http.Json.ok"),
+                Endpoint.get(NODE, "/version", "admin.http.Json.get"),
+                Endpoint.get(NODE, "/v1/status", "relay.RelayStatus.whole"),
+                Endpoint.get(NODE, "/v1/events", "admin.events.EventPages.next").lasting(),
+                Endpoint.get(NODE, "/v1/tap", "admin.tap.TapQueue.next").lasting(),
+                Endpoint.get(NODE, "/v1/members", "relay.Membership.all"),
+                Endpoint.get(NODE, "/v1/members/a", "relay.Membership.find"),
+                Endpoint.of(NODE, "PUT /v1/members/c" + JSON, put, "relay.MemberDocument.parse", 200),
+                Endpoint.of(NODE, "DELETE /v1/members/c", new byte[0], "admin.http.PathId.parse", 204));
     }
 
     static Stream<Endpoint> frontends() {
@@ -96,12 +95,12 @@ class RelayOutOfMemoryIT {
                         FRONTEND,
                         "POST /raft/snapshot" + FROM_PEER,
                         Relays.snapshotHeader(),
-                        "sidecar.relay.forwarding.PostInspector.peek",
+                        "relay.forwarding.PostInspector.peek",
                         200),
-                Endpoint.get(FRONTEND, "/version", "sidecar.relay.forwarding.RelayedRequest.<init>"),
-                Endpoint.get(FRONTEND, "/members", "sidecar.relay.forwarding.Forwarder$Answer.write")
+                Endpoint.get(FRONTEND, "/version", "relay.forwarding.RelayedRequest.<init>"),
+                Endpoint.get(FRONTEND, "/members", "relay.forwarding.Forwarder$Answer.write")
                         .lasting(),
-                Endpoint.get(FRONTEND, "/raft/probing", "sidecar.relay.forwarding.Forwarder$Answer.writeEnd")
+                Endpoint.get(FRONTEND, "/raft/probing", "relay.forwarding.Forwarder$Answer.writeEnd")
                         .lasting(),
                 Endpoint.of(
                         FRONTEND,

@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** A sidecar or relay of little memory, in whose endpoints memory runs out, one after the other. */
-public final class Shortages implements AutoCloseable {
+public final class OutOfMemoryFixture implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -87,7 +87,7 @@ public final class Shortages implements AutoCloseable {
     }
 
     /** @param node the URL of the API */
-    public Shortages(List<String> arguments, URI node, Path log) throws Exception {
+    public OutOfMemoryFixture(List<String> arguments, URI node, Path log) throws Exception {
         this.node = node;
         jvm = new DebuggedJvm();
         process = Jvm.rafthttp(List.of("-Xmx64m", jvm.option()), arguments).start(log);
