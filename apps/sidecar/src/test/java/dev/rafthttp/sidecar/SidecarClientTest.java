@@ -97,8 +97,12 @@ class SidecarClientTest extends SidecarFixture {
         sidecarA.close();
 
         await().until(() -> !a.isConnected() && !a.isReachable(Sidecars.B));
-        a.send(Sidecars.message(1));
-        assertThat(a.dropped()).isEqualTo(1);
+        // One request of the client has ended by now, but not necessarily the one that sends.
+        await().untilAsserted(() -> {
+            long before = a.dropped();
+            a.send(Sidecars.message(1));
+            assertThat(a.dropped()).isEqualTo(before + 1);
+        });
         assertThatThrownBy(a::status).isInstanceOf(IOException.class);
     }
 
