@@ -172,7 +172,7 @@ class TapCommandTest {
         Running tap = run(
                 new CountDownLatch(1),
                 "tap",
-                "--node=unix:/" + "x".repeat(106),
+                "--node=unix:/" + "x".repeat(102),
                 "--from=xyz",
                 "--type=MsgNone",
                 "--node-token-file=/none");
@@ -181,8 +181,8 @@ class TapCommandTest {
         assertThat(tap.errors().lines().toList())
                 .hasSize(4)
                 .anySatisfy(line -> assertThat(line)
-                        .contains("--node \"unix:/" + "x".repeat(106)
-                                + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 106 bytes"))
+                        .contains("--node \"unix:/" + "x".repeat(102)
+                                + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 102 bytes"))
                 .anySatisfy(line -> assertThat(line).contains("--from \"xyz\""))
                 .anySatisfy(line -> assertThat(line).contains("--type \"MsgNone\""))
                 .anySatisfy(line -> assertThat(line).contains("--node-token-file \"/none\""));

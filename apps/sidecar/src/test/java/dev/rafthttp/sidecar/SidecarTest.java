@@ -316,7 +316,7 @@ class SidecarTest extends SidecarFixture {
     /** Where a socket is made has to fit too. */
     @Test
     void shouldListenAtASocketOfTheLongestPathThatIsTaken() throws Exception {
-        int left = 106 - folder.toString().length() - "//a.sock".length();
+        int left = 102 - folder.toString().length() - "//a.sock".length();
         Path socket = Files.createDirectory(folder.resolve("x".repeat(left))).resolve("a.sock");
         start(Sidecars.options(
                 Sidecars.A,
@@ -328,7 +328,7 @@ class SidecarTest extends SidecarFixture {
                 Optional.empty(),
                 Optional.empty()));
 
-        assertThat(socket.toString()).hasSize(106);
+        assertThat(socket.toString()).hasSize(102);
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
             assertThat(channel.isConnected()).isTrue();
         }

@@ -11,8 +11,8 @@ public final class SidecarAddress {
     /** The scheme of a Unix socket's address. */
     public static final String UNIX = "unix";
 
-    /** The longest path of a Unix socket that Java takes: two bytes less than Linux's 108. */
-    public static final int MAX_UNIX_PATH_BYTES = 106;
+    /** The longest path of a Unix socket that Java takes everywhere: two bytes less than the 104 of macOS. */
+    public static final int MAX_UNIX_PATH_BYTES = 102;
 
     /** The form of a Unix socket's address, for messages. */
     public static final String EXPECTED_UNIX = "unix:/PATH of at most " + MAX_UNIX_PATH_BYTES + " bytes";

@@ -47,6 +47,6 @@ class SidecarHttpTest {
         assertThat(SidecarAddress.unix(longest)).hasToString(longest);
         assertThatThrownBy(() -> SidecarAddress.unix(longest + "x"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("at most 106 bytes");
+                .hasMessageContaining("at most 102 bytes");
     }
 }

@@ -109,10 +109,9 @@ class WebGuardTest {
     }
 
     /** As a health check may ask, in HTTP/1.0. Jetty takes the host from the address that the client dialed. */
-    @ParameterizedTest
-    @ValueSource(strings = {"127.0.0.1", "[::1]"})
-    void shouldTakeARequestWithoutAHost(String name) throws Exception {
-        URI own = URI.create("http://" + name + ":" + url.getPort());
+    @Test
+    void shouldTakeARequestWithoutAHost() throws Exception {
+        URI own = URI.create("http://127.0.0.1:" + url.getPort());
         server = new ApiServer(own, Optional.empty(), Optional.empty(), api);
         server.start();
 

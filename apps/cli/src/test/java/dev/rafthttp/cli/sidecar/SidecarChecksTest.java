@@ -91,15 +91,15 @@ class SidecarChecksTest {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         Path longest = Files.createDirectory(
-                folder.resolve("x".repeat(106 - folder.toString().length() - "//node.sock".length())));
+                folder.resolve("x".repeat(102 - folder.toString().length() - "//node.sock".length())));
         flags.api.listenNode = "unix:" + longest + "/node.sock";
-        assertThat(conclude().listenNode().getPath()).hasSize(106);
+        assertThat(conclude().listenNode().getPath()).hasSize(102);
 
         for (String wrong : List.of(longest + "/node1.sock", "/" + "\u00e9".repeat(60), longest + "nowhere/n")) {
             flags.api.listenNode = "unix:" + wrong;
             assertInvalids(
-                    "--listen-node \"unix:" + wrong + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 106"
-                            + " bytes, in an existing folder whose path has at most 99");
+                    "--listen-node \"unix:" + wrong + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 102"
+                            + " bytes, in an existing folder whose path has at most 95");
         }
     }
 

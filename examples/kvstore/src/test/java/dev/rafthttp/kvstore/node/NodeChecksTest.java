@@ -74,7 +74,7 @@ class NodeChecksTest {
 
         assertThat(errors())
                 .containsExactly("--node \"" + flags.sidecar
-                        + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 106 bytes");
+                        + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 102 bytes");
     }
 
     @Test
