@@ -23,7 +23,7 @@ import java.util.function.ToLongFunction;
  * what the relay counts anyway. Traffic of removed members is left out. All traffic of unauthenticated clients is one direction.
  */
 final class RelayMetrics {
-    private static final String STRANGER = "other";
+    private static final String OTHER = "other";
 
     private final Membership membership;
     private final Traffic traffic;
@@ -83,7 +83,7 @@ final class RelayMetrics {
                 reader.read(direction.from().toString(), direction.to().toString(), counts);
             }
         });
-        reader.read(STRANGER, STRANGER, traffic.others());
+        reader.read(OTHER, OTHER, traffic.others());
     }
 
     private Collector types(String name, String help, ToLongFunction<TypeCounts> count) {

@@ -57,7 +57,7 @@ final class Acknowledgements {
                         Acknowledgements::refused,
                         Need.PUSH),
                 Case.of(
-                        "ack.held-back",
+                        "ack.backpressure",
                         alive,
                         "20,000 messages, while Raft takes none for 3 s",
                         "never 1.5 s without an acknowledgement, and in the end one of 20,000",
