@@ -16,6 +16,8 @@
   <properties>
     <!-- All of it: what is allocated, and what races, depend on the second compiler. -->
     <test.jit/>
+    <!-- They compute, and do not wait. -->
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

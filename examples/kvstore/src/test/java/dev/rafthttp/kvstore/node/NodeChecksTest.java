@@ -67,7 +67,7 @@ class NodeChecksTest {
 
     @Test
     void shouldRefuseASocketWhosePathIsLongerThanJavaTakes() {
-        flags.sidecar = "unix:/" + "x".repeat(105);
+        flags.sidecar = "unix:/" + "x".repeat(101);
         conclude();
 
         flags.sidecar += "x";

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives encoder and decoder against each other: over a million messages in all. */
-class RandomStreamTest {
+class RandomStreamIT {
     private static final int MESSAGES = 260_000;
     private static final long LEADER = 0x8e9e05c52164694dL;
     private static final long FOLLOWER = 0x91bc3c398fb3c146L;

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The checker sees random histories of a small Raft: of a correct one, and of ones with an error. */
-class ModelHistoryTest {
+class ModelHistoryIT {
     private static final long SEED = Seed.or(20261224);
     private static final int HISTORIES = 10;
     private static final long MESSAGES = 100_000;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Timeout;
  * for them, so when both threads are through, the writer must have settled: nobody will remind it.
  */
 @Timeout(120)
-class StreamWriterRaceTest {
+class StreamWriterRaceIT {
     private static final int ROUNDS = 5_000;
     private static final int PATIENCE_SECONDS = 20;
 

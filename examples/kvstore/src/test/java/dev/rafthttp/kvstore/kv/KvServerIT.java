@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class KvServerTest {
+class KvServerIT {
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private final KvCluster cluster = new KvCluster(3, new MemoryNetwork(), 1, true);

@@ -25,11 +25,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A dial that the peer refuses, or never answers, and the dials after it. */
-class RefusedDialTest extends DialFixture {
+class RefusedDialIT extends DialFixture {
     /** Each dial that is given up leaves more time for the next, and the first may fail in another way. */
     private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
 
-    RefusedDialTest() throws IOException {
+    RefusedDialIT() throws IOException {
         super(StreamDialer.class);
     }
 

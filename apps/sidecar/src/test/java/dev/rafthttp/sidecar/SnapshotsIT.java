@@ -32,10 +32,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** {@code /v1/snapshots}, over real loopback HTTP: what the node of a sends, the node of b gets. */
-class SnapshotsTest extends SidecarFixture {
+class SnapshotsIT extends SidecarFixture {
     private final byte[] snapshotData = new byte[3 << 20];
 
-    SnapshotsTest() {
+    SnapshotsIT() {
         new Random(20261125).nextBytes(snapshotData);
     }
 

@@ -24,7 +24,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code --check-safety} of a relay, whose members break a promise of Raft. */
-class RelaySafetyTest {
+class RelaySafetyIT {
     private final HttpClient http = HttpClient.newHttpClient();
 
     private static RelayOptions options(Experiment experiment) {

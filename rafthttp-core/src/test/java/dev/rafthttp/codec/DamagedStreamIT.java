@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * <p>A frame has no checksum, so damage may well give another valid frame. The transport below is there to prevent
  * that.
  */
-class DamagedStreamTest {
+class DamagedStreamIT {
     private static final int STREAMS = 100;
     private static final int DAMAGES = 200;
     private static final int MESSAGES = 20;

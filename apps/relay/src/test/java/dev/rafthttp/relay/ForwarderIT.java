@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The paths that are not the transport's, over sockets: what one side writes, the other reads. */
-class ForwarderTest {
+class ForwarderIT {
     private final ScriptedOrigin origin = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
     private final Relay relay =

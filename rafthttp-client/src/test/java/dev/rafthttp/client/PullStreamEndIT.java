@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The ends of streams that we read in etcd's dialect, and the dials after them. */
-class PullStreamEndTest {
+class PullStreamEndIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int REDIALS = 100;
 
@@ -43,7 +43,7 @@ class PullStreamEndTest {
     private final ScriptedPeer peer;
     private PeerManager manager = new PeerManager(pullConfig().build(), raft);
 
-    PullStreamEndTest() throws IOException {
+    PullStreamEndIT() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Readers that are replaced or disconnect, and what is logged about it. */
-class ReaderEndsTest extends SidecarFixture {
+class ReaderEndsIT extends SidecarFixture {
     private static final int ROUNDS = 100;
     private static final byte[] READ =
             "GET /v1/messages HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
