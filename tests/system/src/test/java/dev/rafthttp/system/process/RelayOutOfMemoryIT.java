@@ -98,9 +98,9 @@ class RelayOutOfMemoryIT {
                         "relay.forwarding.PostInspector.peek",
                         200),
                 Endpoint.get(FRONTEND, "/version", "relay.forwarding.RelayedRequest.<init>"),
-                Endpoint.get(FRONTEND, "/members", "relay.forwarding.Forwarder$Answer.write")
+                Endpoint.get(FRONTEND, "/members", "relay.forwarding.Forwarder$ResponseListener.write")
                         .lasting(),
-                Endpoint.get(FRONTEND, "/raft/probing", "relay.forwarding.Forwarder$Answer.writeEnd")
+                Endpoint.get(FRONTEND, "/raft/probing", "relay.forwarding.Forwarder$ResponseListener.writeEnd")
                         .lasting(),
                 Endpoint.of(
                         FRONTEND,
