@@ -115,15 +115,62 @@ public final class DecodedSize {
      */
     public static int weight(Message message) {
         int serialized = message.getSerializedSize();
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(serialized, (serialized + objects(message)) / 2));
+    }
+
+    /** The bytes of the heap that a decoded message takes, at most. */
+    public static long heapBytes(Message message) {
+        return MESSAGE_BYTES
+                + (long) FEW_ENTRIES * (ENTRY_BYTES + DATA_BYTES)
+                + message.getSerializedSize()
+                + objects(message);
+    }
+
+    /** The memory of the parts of which a message can have any number. */
+    private static long objects(Message message) {
+        long bytes = unknown(message);
         int entries = message.getEntriesCount();
-        long decoded = serialized + unknown(message);
         if (entries > FEW_ENTRIES) {
-            decoded += (long) entries * (ENTRY_BYTES + DATA_BYTES);
+            bytes += (long) entries * (ENTRY_BYTES + DATA_BYTES);
         }
         for (int i = 0; i < entries; i++) {
-            decoded += unknown(message.getEntries(i));
+            bytes += unknown(message.getEntries(i));
         }
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(serialized, decoded / 2));
+        for (int i = 0; i < message.getResponsesCount(); i++) {
+            bytes += heapBytes(message.getResponses(i));
+        }
+        return message.hasSnapshot() ? bytes + objects(message.getSnapshot()) : bytes;
+    }
+
+    private static long objects(Snapshot snapshot) {
+        ConfState state = snapshot.getMetadata().getConfState();
+        long members = (long) state.getVotersCount()
+                + state.getLearnersCount()
+                + state.getVotersOutgoingCount()
+                + state.getLearnersNextCount();
+        return unknown(snapshot)
+                + unknown(snapshot.getMetadata())
+                + unknown(state)
+                + (members > FEW_ENTRIES ? members * NUMBER_BYTES : 0);
+    }
+
+    /**
+     * A part that was parsed with aliasing, in a form that keeps no more memory than it is charged for. Protobuf discards all but
+     * the last of repeated values of a field, yet a single byte of data keeps the whole array.
+     *
+     * @param encodedBytes the length of that array
+     * @return the same part, or a copy that does not refer to the array
+     */
+    @SuppressWarnings("unchecked") // a message's parser makes its own type
+    public static <T extends com.google.protobuf.Message> T compact(T parsed, int encodedBytes) {
+        if (encodedBytes <= 2 * MESSAGE_BYTES || encodedBytes - parsed.getSerializedSize() <= encodedBytes / 8) {
+            return parsed;
+        }
+        try {
+            return (T) parsed.getParserForType().parseFrom(parsed.toByteString());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("protobuf cannot parse what it has written", e);
+        }
     }
 
     private static long unknown(MessageOrBuilder message) {

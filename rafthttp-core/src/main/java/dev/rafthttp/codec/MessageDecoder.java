@@ -30,7 +30,7 @@ public final class MessageDecoder extends AtomDecoder {
         if (!merge(length, builder, false)) {
             return false;
         }
-        Message message = builder.buildPartial();
+        Message message = DecodedSize.compact(builder.buildPartial(), length);
         builder.clear();
         int frameBytes = Long.BYTES + length;
         length = NO_LENGTH;

@@ -121,7 +121,7 @@ public final class MsgAppV2Decoder extends AtomDecoder {
         if (!merge(length, entry, true)) {
             return false;
         }
-        add(entry.buildPartial());
+        add(DecodedSize.compact(entry.buildPartial(), length));
         entry.clear();
         return true;
     }
@@ -150,7 +150,7 @@ public final class MsgAppV2Decoder extends AtomDecoder {
                 .setCommit(takeLong());
         forgetEntries();
         index += entryCount;
-        return deliver(out, 1 + Long.BYTES + entryCount * Long.BYTES + entryBytes + Long.BYTES);
+        return deliver(out, message.buildPartial(), 1 + Long.BYTES + entryCount * Long.BYTES + entryBytes + Long.BYTES);
     }
 
     private void forgetEntries() {
@@ -177,11 +177,10 @@ public final class MsgAppV2Decoder extends AtomDecoder {
         term = message.getTerm();
         int count = message.getEntriesCount();
         index = count == 0 ? message.getIndex() : message.getEntries(count - 1).getIndex();
-        return deliver(out, 1L + Long.BYTES + length);
+        return deliver(out, DecodedSize.compact(message.buildPartial(), length), 1L + Long.BYTES + length);
     }
 
-    private boolean deliver(FrameSink out, long bytes) {
-        Message whole = message.buildPartial();
+    private boolean deliver(FrameSink out, Message whole, long bytes) {
         message.clear();
         expected = Expected.TYPE;
         return give(whole, (int) Math.min(Integer.MAX_VALUE, bytes), out);

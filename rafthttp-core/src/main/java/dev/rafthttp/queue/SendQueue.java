@@ -49,8 +49,11 @@ public final class SendQueue {
     private final Queue<Message> bulk = new MpscUnboundedAtomicArrayQueue<>(CHUNK);
     private final AtomicLong occupancy = new AtomicLong();
 
-    /** Messages that wait for room, in order. Guarded by its own lock. */
+    /** Bulk messages that wait for room, in order. Guarded by its own lock. */
     private final Queue<Waiting> held = new ArrayDeque<>();
+
+    /** The same for urgent ones, under the same lock. */
+    private final Queue<Waiting> heldUrgent = new ArrayDeque<>();
 
     /** How many messages wait for room, including those that are about to be added to {@link #held}. */
     private final AtomicInteger waiting = new AtomicInteger();
@@ -118,7 +121,7 @@ public final class SendQueue {
     }
 
     /**
-     * Adds a message as soon as there is room, after the messages that already wait for room. Their number is bounded
+     * Adds a message as soon as there is room, after the messages of its class that already wait for room. Their number is bounded
      * by the callers: a stream is not read until its last message has been added.
      *
      * @return {@link RaftCallback#TAKEN} if the message has been added; otherwise a stage that is completed when it has
@@ -133,7 +136,8 @@ public final class SendQueue {
         // count. One of the two therefore sees the other.
         waiting.incrementAndGet();
         synchronized (held) {
-            held.add(new Waiting(message, bytes, messageClass, queued));
+            (messageClass == MessageClass.BULK ? held : heldUrgent)
+                    .add(new Waiting(message, bytes, messageClass, queued));
         }
         admit();
         return queued;
@@ -143,15 +147,20 @@ public final class SendQueue {
     private void admit() {
         List<CompletableFuture<Void>> added = new ArrayList<>();
         synchronized (held) {
-            for (Waiting next = held.peek();
-                    next != null && offer(next.message, next.bytes, next.messageClass);
-                    next = held.peek()) {
-                held.remove();
-                added.add(next.queued);
-            }
+            admit(heldUrgent, added);
+            admit(held, added);
         }
         waiting.addAndGet(-added.size());
         added.forEach(queued -> queued.complete(null));
+    }
+
+    private void admit(Queue<Waiting> from, List<CompletableFuture<Void>> added) {
+        for (Waiting next = from.peek();
+                next != null && offer(next.message, next.bytes, next.messageClass);
+                next = from.peek()) {
+            from.remove();
+            added.add(next.queued);
+        }
     }
 
     /**

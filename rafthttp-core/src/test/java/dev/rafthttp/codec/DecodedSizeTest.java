@@ -17,6 +17,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.testkit.Seed;
 import java.io.IOException;
 import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DecodedSizeTest {
     private static final int COUNT = 20_000;
@@ -42,6 +44,9 @@ class DecodedSizeTest {
                 Arguments.of("a type that is unknown", repeated("0863")),
                 Arguments.of("voters", conf(false)),
                 Arguments.of("packed voters", conf(true)),
+                Arguments.of("unknown numbers in a snapshot", field(9, others())),
+                Arguments.of("unknown numbers in a snapshot's metadata", field(9, field(2, others()))),
+                Arguments.of("unknown numbers in a ConfState", packed(others())),
                 Arguments.of("responses", repeated("7200")),
                 Arguments.of("responses in responses", nested()));
     }
@@ -123,6 +128,9 @@ class DecodedSizeTest {
             held = heldBy(encoded);
         }
         assertThat(estimate).as(what).isBetween(held, held * 8);
+        Message decoded = decode(encoded);
+        assertThat(DecodedSize.heapBytes(decoded)).as("heap of %s", what).isGreaterThanOrEqualTo(held);
+        assertThat((long) DecodedSize.weight(decoded)).as("weight of %s", what).isGreaterThanOrEqualTo(held / 2);
     }
 
     /** The heap that a decoded message needs after a garbage collection. */
@@ -210,5 +218,36 @@ class DecodedSizeTest {
         ByteString more = bytes.concat(ByteString.copyFrom(new byte[] {0x3a, 0}));
         assertThat(DecodedSize.of(Message.getDescriptor(), more, 0, Long.MAX_VALUE))
                 .isEqualTo(estimate + 2 + DecodedSize.ENTRY_BYTES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"message", "msgappv2 message", "msgappv2 entry"})
+    void shouldNotKeepTheFrameWhenAllButOneByteOfItIsOverwritten(String kind) throws IOException {
+        boolean isEntry = kind.endsWith("entry");
+        int number = isEntry ? Entry.DATA_FIELD_NUMBER : Message.CONTEXT_FIELD_NUMBER;
+        ByteString last = ByteString.copyFromUtf8("x");
+        ByteString body = field(number, ByteString.copyFrom(new byte[100_000])).concat(field(number, last));
+        ByteBuffer frame = ByteBuffer.allocate(body.size() + 32);
+        if (isEntry) {
+            frame.put((byte) 1).putLong(1);
+        } else if (!kind.equals("message")) {
+            frame.put((byte) 2);
+        }
+        frame.putLong(body.size()).put(body.toByteArray());
+        if (isEntry) {
+            frame.putLong(0);
+        }
+        FrameDecoder decoder = kind.equals("message")
+                ? new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited())
+                : new MsgAppV2Decoder(1, 2, FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        RecordingSink sink = new RecordingSink();
+
+        decoder.decode(frame.flip(), sink);
+
+        Message message = sink.messages().get(0);
+        ByteString kept = isEntry ? message.getEntries(0).getData() : message.getContext();
+        assertThat(kept).isEqualTo(last);
+        // The buffer shares the array of the bytes.
+        assertThat(kept.asReadOnlyByteBuffer().capacity()).isLessThan(100);
     }
 }

@@ -359,4 +359,18 @@ class SendQueueTest {
         queue.release();
         return all;
     }
+
+    @Test
+    void shouldTakeAnUrgentMessageAtOnceWhenBulkWaitsForRoom() {
+        SendQueue queue = new SendQueue(100, 100 * KIB, true);
+        offer(queue, LARGE);
+        CompletionStage<Void> bulk = queue.offerWhenRoom(LARGE, LARGE.getSerializedSize(), MessageClass.BULK);
+
+        CompletionStage<Void> urgent =
+                queue.offerWhenRoom(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT);
+
+        assertThat(urgent).isCompleted();
+        assertThat(bulk).isNotDone();
+        assertThat(queue.poll()).isSameAs(HEARTBEAT);
+    }
 }

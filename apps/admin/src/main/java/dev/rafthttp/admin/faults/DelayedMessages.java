@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.faults;
 
+import dev.rafthttp.codec.DecodedSize;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
@@ -16,7 +17,8 @@ final class DelayedMessages implements AutoCloseable {
     /** What a leader sends in seconds. */
     static final int MAX_MESSAGES = 10_000;
 
-    static final long MAX_BYTES = 64 << 20;
+    /** Of the heap, which decoded messages take. */
+    static final long MAX_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 4);
 
     private static final Logger LOG = LoggerFactory.getLogger(DelayedMessages.class);
 
@@ -35,7 +37,7 @@ final class DelayedMessages implements AutoCloseable {
      * @return false if there is no capacity
      */
     boolean keep(Message message, long nanos, Supplier<CompletionStage<Void>> later) {
-        int size = message.getSerializedSize();
+        long size = DecodedSize.heapBytes(message);
         long number = messages.incrementAndGet();
         if (bytes.addAndGet(size) > MAX_BYTES || number > MAX_MESSAGES) {
             release(size);
@@ -50,7 +52,7 @@ final class DelayedMessages implements AutoCloseable {
         }
     }
 
-    private void send(int size, Supplier<CompletionStage<Void>> later) {
+    private void send(long size, Supplier<CompletionStage<Void>> later) {
         try {
             var ignored = later.get().whenComplete((sent, failure) -> release(size));
         } catch (RuntimeException | Error e) {
@@ -59,7 +61,7 @@ final class DelayedMessages implements AutoCloseable {
         }
     }
 
-    private void release(int size) {
+    private void release(long size) {
         messages.decrementAndGet();
         bytes.addAndGet(-size);
     }

@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
+import dev.rafthttp.codec.DecodedSize;
 import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -66,7 +67,7 @@ final class TapQueue implements PagedResponse.Pages {
 
     void add(Passed passed) {
         synchronized (this) {
-            int size = passed.message().getSerializedSize();
+            int size = DecodedSize.weight(passed.message());
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
                 full = true;
                 miss();

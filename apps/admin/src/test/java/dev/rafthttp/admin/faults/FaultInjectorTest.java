@@ -6,14 +6,17 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -176,5 +179,19 @@ class FaultInjectorTest {
         assertThat(once).as(Seed.howToRepeat(seed)).hasSizeBetween(200, 400);
         assertThat(lost(seed, true)).isEqualTo(once);
         assertThat(lost(seed + 1, false)).isNotEqualTo(once);
+    }
+
+    @Test
+    void shouldChargeDelayedMessagesByTheirDecodedSize() {
+        set("{\"action\":\"delay\",\"delay\":\"60m\"}");
+        // 200 kB when encoded, and more than 6 MB when decoded.
+        Message emptyEntries = TestMessages.app(1).toBuilder()
+                .addAllEntries(Collections.nCopies(100_000, Entry.getDefaultInstance()))
+                .build();
+
+        IntStream.range(0, 30)
+                .forEach(any -> assertThat(faults.pass(emptyEntries, path)).isNotNull());
+
+        assertThat(faults.document().rules().get(0).overflowed()).isGreaterThanOrEqualTo(20);
     }
 }
