@@ -8,15 +8,22 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.store.FileSnapshotStore;
 import dev.rafthttp.store.SnapshotStore;
 import dev.rafthttp.store.SnapshotStoreException;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotReceiverTest {
     private static final Message SNAPSHOT = Message.newBuilder()
@@ -41,7 +48,17 @@ class SnapshotReceiverTest {
 
             @Override
             public InputStream open(long term, long index) {
-                throw new AssertionError("nothing is to be read again");
+                return new InputStream() {
+                    @Override
+                    public int read() {
+                        throw new AssertionError("nothing is to be read again");
+                    }
+
+                    @Override
+                    public int read(byte[] target, int offset, int length) {
+                        return read();
+                    }
+                };
             }
         };
     }
@@ -131,5 +148,80 @@ class SnapshotReceiverTest {
         assertThatThrownBy(() -> SnapshotReceiver.NONE.receive(SNAPSHOT, database()))
                 .isInstanceOf(SnapshotStoreException.class)
                 .hasMessage("snapshots are not stored here");
+    }
+
+    private static InputStream data(int content) {
+        return new ByteArrayInputStream(new byte[] {(byte) content});
+    }
+
+    /** Data that does something else when it is first read. */
+    private static InputStream dataAfter(Callable<?> meanwhile, int content) {
+        return new SequenceInputStream(
+                new FilterInputStream(InputStream.nullInputStream()) {
+                    @Override
+                    public int read(byte[] target, int offset, int length) throws IOException {
+                        try {
+                            meanwhile.call();
+                        } catch (Exception e) {
+                            throw new IOException(e);
+                        }
+                        return -1;
+                    }
+                },
+                data(content));
+    }
+
+    @Test
+    void shouldTakeTheFirstSendersDataAgainWhenALaterLeadersHasFailed(@TempDir Path folder) throws Exception {
+        FileSnapshotStore store = new FileSnapshotStore(folder);
+        SnapshotReceiver receiver = SnapshotReceiver.storing(store, raft);
+        receiver.receive(snapshot(0xa, 7), data(1));
+        Callable<?> cut = () -> {
+            throw new EOFException("cut");
+        };
+        assertThatThrownBy(() -> receiver.receive(snapshot(0xb, 8), dataAfter(cut, 2)))
+                .hasRootCauseMessage("cut");
+
+        receiver.receive(snapshot(0xa, 7), data(3));
+
+        assertThat(store.path(6, 42)).hasBinaryContent(new byte[] {3});
+    }
+
+    @Test
+    void shouldTakeAnybodysDataWhenTheEarlierHasBeenDeleted(@TempDir Path folder) throws Exception {
+        FileSnapshotStore store = new FileSnapshotStore(folder);
+        SnapshotReceiver receiver = SnapshotReceiver.storing(store, raft);
+        receiver.receive(snapshot(0xa, 7), data(1));
+        store.delete(6, 42);
+
+        receiver.receive(snapshot(0xb, 6), data(2));
+
+        assertThat(store.path(6, 42)).hasBinaryContent(new byte[] {2});
+    }
+
+    @Test
+    void shouldFailTheEarlierDataWhenALaterLeadersOvertakesIt(@TempDir Path folder) throws Exception {
+        FileSnapshotStore store = new FileSnapshotStore(folder);
+        SnapshotReceiver receiver = SnapshotReceiver.storing(store, raft);
+        InputStream overtaken = dataAfter(() -> receiver.receive(snapshot(0xb, 8), data(2)), 1);
+
+        assertThatThrownBy(() -> receiver.receive(snapshot(0xa, 7), overtaken))
+                .isInstanceOf(SnapshotStoreException.class)
+                .hasMessageStartingWith("member b has sent the snapshot");
+
+        assertThat(store.path(6, 42)).hasBinaryContent(new byte[] {2});
+        assertThat(raft.processed()).containsExactly(snapshot(0xb, 8));
+    }
+
+    @Test
+    void shouldRefuseAnotherMembersDataWhenTheLeadersIsStillArriving(@TempDir Path folder) throws Exception {
+        FileSnapshotStore store = new FileSnapshotStore(folder);
+        SnapshotReceiver receiver = SnapshotReceiver.storing(store, raft);
+        Callable<?> other = () -> assertThatThrownBy(() -> receiver.receive(snapshot(0xb, 7), data(2)))
+                .hasMessageStartingWith("member a has sent the snapshot");
+
+        receiver.receive(snapshot(0xa, 7), dataAfter(other, 1));
+
+        assertThat(store.path(6, 42)).hasBinaryContent(new byte[] {1});
     }
 }

@@ -1,7 +1,8 @@
 package dev.rafthttp.runtime;
 
+import dev.rafthttp.store.SafeFiles;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -13,6 +14,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class TokenFile implements Supplier<String> {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
+
+    /** The limit of all headers of a request. */
+    private static final int MAX_BYTES = 8 << 10;
 
     private final Path path;
     private volatile String last;
@@ -52,7 +56,9 @@ public final class TokenFile implements Supplier<String> {
     }
 
     private static String tokenIn(Path path) throws IOException {
-        String token = Files.readString(path).strip();
+        byte[] content = SafeFiles.read(path, MAX_BYTES)
+                .orElseThrow(() -> new IOException("it has more than " + MAX_BYTES + " bytes"));
+        String token = new String(content, StandardCharsets.UTF_8).strip();
         if (token.isEmpty() || token.chars().anyMatch(c -> c <= ' ' || c > '~')) {
             throw new IOException(
                     "it has " + (token.isEmpty() ? "nothing" : "blanks or characters that are not ASCII"));

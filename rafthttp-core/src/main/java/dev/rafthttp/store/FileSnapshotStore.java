@@ -10,9 +10,14 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Keeps each database in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
@@ -27,6 +32,7 @@ import java.util.HexFormat;
 public final class FileSnapshotStore implements SnapshotStore {
     private static final String TEMPORARY_PREFIX = "receiving-";
     private static final String TEMPORARY_SUFFIX = ".tmp";
+    private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** How much is written before the room is looked at again. */
@@ -54,7 +60,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     public FileSnapshotStore(Path folder, long maxBytes) {
         this.maxBytes = maxBytes;
         try {
-            Files.createDirectories(folder);
+            SafeFiles.createFolder(folder);
             // By its one name, without "." and links: servers of files refuse, or complain of, any other.
             this.folder = folder.toRealPath();
             removeLeftovers();
@@ -78,8 +84,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         Path temporary = Files.createTempFile(folder, TEMPORARY_PREFIX, TEMPORARY_SUFFIX);
         try {
             long bytes = write(temporary, database);
-            Files.move(temporary, path(term, index), StandardCopyOption.ATOMIC_MOVE);
-            force(folder);
+            SafeFiles.rename(temporary, path(term, index));
             return bytes;
         } catch (OutOfMemoryError e) {
             discard(temporary, e);
@@ -156,15 +161,6 @@ public final class FileSnapshotStore implements SnapshotStore {
         return bytes;
     }
 
-    /** A file's name is as durable as its folder. Only POSIX systems open one to force it; others do so by themselves. */
-    private static void force(Path folder) throws IOException {
-        if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            try (FileChannel opened = FileChannel.open(folder, StandardOpenOption.READ)) {
-                opened.force(true);
-            }
-        }
-    }
-
     private static void discard(Path temporary, Throwable cause) {
         try {
             Files.deleteIfExists(temporary);
@@ -185,7 +181,43 @@ public final class FileSnapshotStore implements SnapshotStore {
      * @throws IOException if it cannot be removed
      */
     public boolean delete(long term, long index) throws IOException {
-        return Files.deleteIfExists(path(term, index));
+        return SafeFiles.delete(path(term, index));
+    }
+
+    /**
+     * The data of one snapshot in the folder.
+     *
+     * @param term unsigned
+     * @param index unsigned
+     * @param bytes its size
+     * @param stored when its last byte was written
+     */
+    public record Stored(long term, long index, long bytes, Instant stored) {}
+
+    /**
+     * Lists the data that is stored completely, by term and then by index.
+     *
+     * @throws IOException if the folder cannot be read
+     */
+    public List<Stored> list() throws IOException {
+        List<Stored> all = new ArrayList<>();
+        try (Stream<Path> files = Files.list(folder)) {
+            for (Path file : files.sorted().toList()) {
+                Matcher name = NAME.matcher(file.getFileName().toString());
+                try {
+                    if (name.matches()) {
+                        all.add(new Stored(
+                                HexFormat.fromHexDigitsToLong(name.group(1)),
+                                HexFormat.fromHexDigitsToLong(name.group(2)),
+                                Files.size(file),
+                                Files.getLastModifiedTime(file).toInstant()));
+                    }
+                } catch (NoSuchFileException deletedMeanwhile) {
+                    // No longer stored.
+                }
+            }
+        }
+        return all;
     }
 
     /**

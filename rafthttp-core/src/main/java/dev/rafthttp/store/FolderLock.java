@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -44,10 +43,7 @@ public final class FolderLock implements AutoCloseable {
      * @throws IOException if the folder cannot be created or written
      */
     public static FolderLock take(Path folder, String holder) throws IOException {
-        // Checked first, because createDirectories fails for a symbolic link to a folder.
-        if (!Files.isDirectory(folder)) {
-            Files.createDirectories(folder);
-        }
+        SafeFiles.createFolder(folder);
         Path real = folder.toRealPath();
         String self = holder + ", process " + ProcessHandle.current().pid();
         String other = HELD.putIfAbsent(real, self);

@@ -210,4 +210,20 @@ class FileSnapshotStoreTest {
         store.delete(1, 2);
         store.save(1, 3, stream(DATABASE));
     }
+
+    @Test
+    void shouldListByTermAndIndexWhenTheFolderAlsoHasOtherFiles() throws IOException {
+        FileSnapshotStore store = new FileSnapshotStore(folder);
+        store.save(-1, 1, stream(new byte[1]));
+        store.save(2, 16, stream(new byte[2]));
+        store.save(2, 9, stream(new byte[3]));
+        store.save(3, 3, stream(new byte[4]));
+        store.delete(3, 3);
+        Files.createFile(folder.resolve("receiving-1.tmp"));
+        Files.createFile(folder.resolve("other.snap.db"));
+
+        assertThat(store.list())
+                .map(each -> List.of(each.term(), each.index(), each.bytes()))
+                .containsExactly(List.of(2L, 9L, 3L), List.of(2L, 16L, 2L), List.of(-1L, 1L, 1L));
+    }
 }

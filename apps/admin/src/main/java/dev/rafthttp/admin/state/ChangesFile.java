@@ -6,6 +6,7 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A file that keeps changes of the members that were made through the API. After a restart with the same options, the
@@ -23,6 +26,7 @@ import java.util.function.Function;
  * @param <M> what is known of a member. Its JSON has the member's {@code id}
  */
 public final class ChangesFile<M> {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangesFile.class);
     private static final String CLUSTER = "cluster";
 
     private final Path path;
@@ -68,16 +72,24 @@ public final class ChangesFile<M> {
             return new Changes<>(new LinkedHashMap<>(members), new LinkedHashSet<>(removed), true);
         }
 
-        /** Adds or changes a member, even if it had been removed. */
-        public void put(MemberId id, M member) {
-            put.put(id, member);
-            removed.remove(id);
+        /** A copy in which a member is added or changed, even if it had been removed. */
+        public Changes<M> with(MemberId id, M member) {
+            Changes<M> copy = copy();
+            copy.put.put(id, member);
+            copy.removed.remove(id);
+            return copy;
         }
 
-        /** Removes a member. */
-        public void remove(MemberId id) {
-            put.remove(id);
-            removed.add(id);
+        /** A copy in which a member is removed. */
+        public Changes<M> without(MemberId id) {
+            Changes<M> copy = copy();
+            copy.put.remove(id);
+            copy.removed.add(id);
+            return copy;
+        }
+
+        private Changes<M> copy() {
+            return new Changes<>(new LinkedHashMap<>(put), new LinkedHashSet<>(removed), isWhole);
         }
     }
 
@@ -90,6 +102,21 @@ public final class ChangesFile<M> {
         return file.read(this::changes).orElseGet(Changes::none);
     }
 
+    /**
+     * Warns of members that the options name, and that the file lists as removed. That is right after a removal, and wrong after the
+     * cluster has been restored from an earlier backup.
+     */
+    public void warnOfRemoved(Changes<M> changes, Collection<MemberId> configured) {
+        for (MemberId id : configured) {
+            if (changes.removed().contains(id)) {
+                LOG.warn(
+                        "member {} is in the options, but {} lists it as removed, so it is refused and will stop. If the cluster was restored from a backup, stop this process, delete that file, and start again. Otherwise take the member out of the options",
+                        id,
+                        path);
+            }
+        }
+    }
+
     private Changes<M> changes(JsonObject all) {
         checkCluster(ClusterId.parse(all.get(CLUSTER).getAsString()));
         JsonElement isWhole = all.get("whole");
@@ -98,10 +125,12 @@ public final class ChangesFile<M> {
         for (JsonElement element : all.getAsJsonArray("put")) {
             JsonObject member = element.getAsJsonObject();
             MemberId id = MemberId.parse(member.get("id").getAsString());
-            changes.put(id, parse.apply(id, member));
+            changes.put().put(id, parse.apply(id, member));
         }
         for (JsonElement id : all.getAsJsonArray("removed")) {
-            changes.remove(MemberId.parse(id.getAsString()));
+            MemberId removed = MemberId.parse(id.getAsString());
+            changes.put().remove(removed);
+            changes.removed().add(removed);
         }
         return changes;
     }
@@ -119,7 +148,7 @@ public final class ChangesFile<M> {
     }
 
     /**
-     * Replaces the file, in one step.
+     * Replaces the file, in one step, durably. Call before the changes take effect.
      *
      * @throws StateFileException if it cannot be written
      */

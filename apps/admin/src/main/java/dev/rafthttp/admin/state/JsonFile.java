@@ -4,19 +4,22 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.StrictJson;
+import dev.rafthttp.store.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.function.Function;
 
 /** A file with one JSON object, which is always replaced as a whole. Not thread-safe. */
 final class JsonFile {
+    /** Thousands of members, or tens of thousands of removed ones. */
+    private static final int MAX_BYTES = 1 << 20;
+
     private final Path file;
 
     JsonFile(Path file) {
@@ -34,8 +37,10 @@ final class JsonFile {
             if (!Files.exists(file)) {
                 return Optional.empty();
             }
-            return Optional.of(understand.apply(
-                    StrictJson.parse(ByteBuffer.wrap(Files.readAllBytes(file))).getAsJsonObject()));
+            byte[] content = SafeFiles.read(file, MAX_BYTES)
+                    .orElseThrow(() -> new IOException("it has more than " + MAX_BYTES + " bytes"));
+            return Optional.of(
+                    understand.apply(StrictJson.parse(ByteBuffer.wrap(content)).getAsJsonObject()));
         } catch (IOException
                 | JsonParseException
                 | IllegalStateException
@@ -47,26 +52,29 @@ final class JsonFile {
     }
 
     /**
-     * Replaces the file, in one step.
+     * Replaces the file, in one step. The new one is durable when this method returns.
      *
      * @throws StateFileException if it cannot be written
      */
     void write(Object document) {
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         try {
-            Files.createDirectories(file.toAbsolutePath().getParent());
+            ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));
+            if (bytes.remaining() > MAX_BYTES) {
+                throw new IOException("it would have " + bytes.remaining() + " bytes, above the limit of " + MAX_BYTES);
+            }
+            SafeFiles.createFolder(file.toAbsolutePath().resolveSibling(""));
             try (FileChannel channel = FileChannel.open(
                     temporary,
                     StandardOpenOption.CREATE,
                     StandardOpenOption.WRITE,
                     StandardOpenOption.TRUNCATE_EXISTING)) {
-                ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));
                 while (bytes.hasRemaining()) {
                     channel.write(bytes);
                 }
                 channel.force(true);
             }
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            SafeFiles.rename(temporary, file);
         } catch (IOException e) {
             throw new StateFileException(file, "cannot be written: " + e, e);
         }

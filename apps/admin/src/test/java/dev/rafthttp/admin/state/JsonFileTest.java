@@ -1,0 +1,50 @@
+package dev.rafthttp.admin.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+class JsonFileTest {
+    @TempDir
+    private Path folder;
+
+    private record Content(String text) {}
+
+    /** The JDK's flight recorder sees each fsync. */
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "folders cannot be synced there")
+    void shouldSyncTheFileAndThenItsFolder() throws IOException {
+        Path state = folder.resolve("state");
+        Path events = folder.resolve("events.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold();
+            recording.start();
+            new JsonFile(state.resolve("peers.json")).write(new Content("b"));
+            recording.dump(events);
+        }
+
+        assertThat(RecordingFile.readAllEvents(events).stream()
+                        .sorted(Comparator.comparing(RecordedEvent::getStartTime))
+                        .map(event -> Path.of(event.getString("path"))))
+                .containsSubsequence(folder, state.resolve("peers.json.new"), state);
+    }
+
+    @Test
+    void shouldNeitherReadNorWriteAFileAboveTheLimit() throws IOException {
+        JsonFile file = new JsonFile(Files.write(folder.resolve("peers.json"), new byte[(1 << 20) + 1]));
+
+        assertThatThrownBy(() -> file.read(json -> json)).hasMessageContaining("more than 1048576 bytes");
+        assertThatThrownBy(() -> file.write(new Content("x".repeat(1 << 20)))).hasMessageContaining("limit of 1048576");
+    }
+}
