@@ -2,15 +2,19 @@ package dev.rafthttp.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import java.io.IOException;
@@ -39,6 +43,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which certificate a dialled peer gets, and which peers are trusted, also after the files have changed. */
 class ClientTlsTest {
@@ -93,6 +99,7 @@ class ClientTlsTest {
     private int ask(String host) throws Exception {
         return clients.jetty()
                 .newRequest("https://" + host + ":" + peer.getAddress().getPort())
+                .tag(Transports.REMOTE)
                 .headers(fields -> fields.put(HttpHeader.CONNECTION, "close"))
                 .send()
                 .getStatus();
@@ -148,7 +155,7 @@ class ClientTlsTest {
                 .isInstanceOf(ExecutionException.class)
                 .cause()
                 .isInstanceOf(SSLHandshakeException.class)
-                .hasMessageContaining("PKIX path building failed");
+                .hasMessageContaining("comes from the CA \"CN=ca\", which is not trusted");
     }
 
     @Test
@@ -186,6 +193,7 @@ class ClientTlsTest {
 
             assertThatThrownBy(() -> clients.jetty()
                             .newRequest("https://127.0.0.1:" + server.getLocalPort())
+                            .tag(Transports.REMOTE)
                             .send())
                     .isInstanceOf(ExecutionException.class);
 
@@ -209,11 +217,50 @@ class ClientTlsTest {
                     protocol.completeExceptionally(e);
                 }
             });
-            Request never = clients.jetty().newRequest("https://127.0.0.1:" + server.getLocalPort());
+            Request never = clients.jetty()
+                    .newRequest("https://127.0.0.1:" + server.getLocalPort())
+                    .tag(Transports.REMOTE);
 
             clients.jetty().resolveDestination(never).newConnection(Promise.noop());
 
             assertThat(protocol).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("TLSv1.3");
+        }
+    }
+
+    /** The second dial must not resume the session of the first, which would skip the check. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCompleteNoHandshakeWhenTheCertificateIsAnotherWorkloads(boolean hasSession) throws Exception {
+        PeerTls ofOther = ca.mutual(folder, "other", "127.0.0.1");
+        Issued workload = ca.issueForUri("spiffe://cluster/c3");
+        Files.writeString(ofOther.certFile(), workload.certificatePem());
+        Files.writeString(ofOther.keyFile(), workload.keyPem());
+        clients.stop();
+        PeerTls bound = files.boundBy(MemberBinding.byName("spiffe://cluster/{id}"));
+        clients = new PeerHttpClient(
+                Transports.config().build(), executor, Optional.of(new TlsReloader(bound, scheduler, Runnable::run)));
+        clients.start();
+
+        try (ScriptedPeer other =
+                ScriptedPeer.listening(TlsMaterial.load(ofOther).newContext().getServerSocketFactory())) {
+            if (hasSession) {
+                Request rightful = clients.jetty().newRequest(other.url()).tag(MemberId.parse("c3"));
+                assertThat(rightful.headers(fields -> fields.put(HttpHeader.CONNECTION, "close"))
+                                .send()
+                                .getStatus())
+                        .isEqualTo(404);
+            }
+
+            assertThatThrownBy(() -> clients.jetty()
+                            .newRequest(other.url())
+                            .path("/raft/probing")
+                            .tag(Transports.REMOTE)
+                            .send())
+                    .hasMessageContaining("member b2");
+
+            await().until(() -> other.open() == 0);
+            assertThat(other.handshakes()).isEqualTo(hasSession ? 1 : 0);
+            assertThat(other.heads(ScriptedPeer.PROBE)).isEmpty();
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsFilesException;
 import dev.rafthttp.tls.TlsMaterial;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,7 @@ public final class TlsReloader {
     private volatile Cancellable checks = Cancellable.NONE;
     private volatile boolean closed;
     private String lastComplaint = "";
+    private boolean wasInvalid;
 
     /**
      * Reads the files a first time.
@@ -116,6 +118,7 @@ public final class TlsReloader {
         }
         try {
             reloadIfChanged();
+            warnIfInvalid();
             watchers.forEach(this::tell);
         } finally {
             checking.set(false);
@@ -131,6 +134,15 @@ public final class TlsReloader {
         } catch (TlsFilesException e) {
             complainOnce(e);
         }
+    }
+
+    private void warnIfInvalid() {
+        Optional<String> invalidity = material.invalidity();
+        if (invalidity.isPresent() && !wasInvalid) {
+            LOG.warn(
+                    "peers will refuse new connections, because {} is not valid: {}", tls.certFile(), invalidity.get());
+        }
+        wasInvalid = invalidity.isPresent();
     }
 
     private void tell(Consumer<TlsMaterial> watcher) {

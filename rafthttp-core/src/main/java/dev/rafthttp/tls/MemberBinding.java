@@ -125,7 +125,8 @@ public final class MemberBinding {
         return templates.stream().anyMatch(MemberBinding::isUri);
     }
 
-    private List<String> namesOf(MemberId member, List<URI> urls) {
+    /** The names that bind a certificate to a member at these URLs. One of them is enough. */
+    public List<String> namesOf(MemberId member, List<URI> urls) {
         List<String> all = new ArrayList<>();
         for (String template : templates) {
             String named = template.replace(NAME, names.apply(member)).replace(ID, member.toString());

@@ -80,6 +80,10 @@ final class RevokedCertificates {
         }
     }
 
+    boolean isEmpty() {
+        return lists.isEmpty();
+    }
+
     /** Why a certificate is refused, in words; empty if no list has it. */
     Optional<String> refusal(X509Certificate certificate) {
         for (X509CRL list : lists) {

@@ -1,11 +1,9 @@
 package dev.rafthttp.tls;
 
+import dev.rafthttp.store.SafeFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
@@ -16,20 +14,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the files of peer TLS once, and collects what is wrong with each. Used by one thread. */
 final class TlsLoader {
     /** A CA bundle of a whole operating system is a quarter of this. */
-    private static final long MAX_FILE_BYTES = 1 << 20;
-
-    /** A key store needs a password, even if it is never written to a file. */
-    private static final char[] NO_PASSWORD = {};
+    static final int MAX_FILE_BYTES = 1 << 20;
 
     private final PeerTls tls;
     private final MessageDigest digest = sha256();
@@ -50,11 +40,14 @@ final class TlsLoader {
                 .orElse(List.of());
         RevokedCertificates revoked =
                 tls.crlFile().map(path -> revoked(path, trusted)).orElse(RevokedCertificates.NONE);
-        KeyManager[] keyManagers = key == null ? null : keyManagers(chain, key);
-        if (keyManagers == null || !errors.isEmpty()) {
+        if (key == null || !errors.isEmpty()) {
             throw new TlsFilesException(new ArrayList<>(errors.values()));
         }
-        return new TlsMaterial(fingerprint(), chain.get(0), keyManagers, trustManagers(trusted, revoked));
+        return new TlsMaterial(
+                fingerprint(),
+                chain.get(0),
+                new OwnCertificate(chain, key),
+                PeerTrust.of(trusted, tls.allowed(), revoked));
     }
 
     /** A hash of the bytes in all files; empty if a file cannot be read. */
@@ -80,13 +73,15 @@ final class TlsLoader {
     }
 
     private byte[] content(TlsFile file, Path path) throws IOException, UnusableException {
-        if (Files.size(path) > MAX_FILE_BYTES) {
-            throw new UnusableException("has more than " + MAX_FILE_BYTES + " bytes");
-        }
-        byte[] content = Files.readAllBytes(path);
+        byte[] content = content(path);
         digest.update((byte) file.ordinal());
         digest.update(content);
         return content;
+    }
+
+    static byte[] content(Path path) throws IOException, UnusableException {
+        return SafeFiles.read(path, MAX_FILE_BYTES)
+                .orElseThrow(() -> new UnusableException("has more than " + MAX_FILE_BYTES + " bytes"));
     }
 
     private Optional<PemFile> read(TlsFile file, Path path) {
@@ -131,62 +126,6 @@ final class TlsLoader {
             error(TlsFile.KEY, tls.keyFile(), e.problem());
             return null;
         }
-    }
-
-    private KeyManager @Nullable [] keyManagers(List<X509Certificate> chain, PrivateKey key) {
-        try {
-            KeyStore store = emptyStore();
-            store.setKeyEntry("member", key, NO_PASSWORD, chain.toArray(X509Certificate[]::new));
-            KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            factory.init(store, NO_PASSWORD);
-            return factory.getKeyManagers();
-        } catch (GeneralSecurityException | IOException e) {
-            error(TlsFile.CERTIFICATE, tls.certFile(), "cannot be used: " + e.getMessage());
-            return null;
-        }
-    }
-
-    private TrustManager[] trustManagers(List<X509Certificate> trusted, RevokedCertificates revoked) {
-        try {
-            TrustManager[] issuers = issuers(trusted);
-            boolean isAny = tls.allowed().isAny() && tls.crlFile().isEmpty();
-            return isAny ? issuers : new TrustManager[] {peersOnly(issuers, revoked)};
-        } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("this JVM has no trust manager", e);
-        }
-    }
-
-    /** Trusts the certificates of these CAs. If there are none, trusts the CAs that the JVM trusts by default. */
-    static TrustManager[] issuers(List<X509Certificate> trusted) throws GeneralSecurityException, IOException {
-        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        KeyStore store = null;
-        if (!trusted.isEmpty()) {
-            store = emptyStore();
-            for (X509Certificate each : trusted) {
-                store.setCertificateEntry("ca" + store.size(), each);
-            }
-        }
-        factory.init(store);
-        return factory.getTrustManagers();
-    }
-
-    private TrustManager peersOnly(TrustManager[] issuers, RevokedCertificates revoked) {
-        for (TrustManager each : issuers) {
-            if (each instanceof X509ExtendedTrustManager trust) {
-                return new PeerTrust(trust, tls.allowed(), revoked);
-            }
-        }
-        throw new IllegalStateException("this JVM has no trust manager of the type X509ExtendedTrustManager");
-    }
-
-    /**
-     * A store that is never written. One of the type PKCS12 derives a key from the password for each entry, on purpose
-     * slowly: tens of milliseconds for each look at changed files.
-     */
-    private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance("JKS");
-        store.load(null, NO_PASSWORD);
-        return store;
     }
 
     private void error(TlsFile file, Path path, String problem) {

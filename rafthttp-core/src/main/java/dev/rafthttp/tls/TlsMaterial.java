@@ -1,31 +1,23 @@
 package dev.rafthttp.tls;
 
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 
 /** What the files of peer TLS held at one moment. Immutable. */
 public final class TlsMaterial {
-    /** The JDK's own value for TLS 1.3, where the certificate does not depend on the exchange of keys. */
-    private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
-
     private final String fingerprint;
     private final X509Certificate certificate;
-    private final KeyManager[] keyManagers;
-    private final TrustManager[] trustManagers;
+    private final KeyManager own;
+    private final PeerTrust trust;
 
-    TlsMaterial(
-            String fingerprint, X509Certificate certificate, KeyManager[] keyManagers, TrustManager[] trustManagers) {
+    TlsMaterial(String fingerprint, X509Certificate certificate, KeyManager own, PeerTrust trust) {
         this.fingerprint = fingerprint;
         this.certificate = certificate;
-        this.keyManagers = keyManagers;
-        this.trustManagers = trustManagers;
+        this.own = own;
+        this.trust = trust;
     }
 
     /**
@@ -37,18 +29,14 @@ public final class TlsMaterial {
         return new TlsLoader(tls).load();
     }
 
-    /**
-     * A new context. It does not resume sessions of older contexts, so it does not trust a peer only because an older
-     * one did.
-     */
+    /** A new context. It does not resume sessions of older contexts, so it does not trust a peer only because an older one did. */
     public SSLContext newContext() {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keyManagers, trustManagers, null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM has no TLS", e);
-        }
+        return trust.newContext(own);
+    }
+
+    /** A new context whose handshakes also fail if a check refuses the peer's certificate. */
+    public SSLContext newContext(CertificateCheck check) {
+        return trust.expecting(check).newContext(own);
     }
 
     /**
@@ -60,38 +48,27 @@ public final class TlsMaterial {
      * @param isDialled whether this member dialled
      */
     public Optional<String> refusal(X509Certificate[] chain, boolean isDialled) {
-        for (TrustManager each : trustManagers) {
-            if (each instanceof X509TrustManager trust) {
-                try {
-                    if (isDialled) {
-                        trust.checkServerTrusted(chain, ANY_KEY_EXCHANGE);
-                    } else {
-                        trust.checkClientTrusted(chain, ANY_KEY_EXCHANGE);
-                    }
-                } catch (CertificateException e) {
-                    if (!isExpiry(e)) {
-                        return Optional.of(String.valueOf(e.getMessage()));
-                    }
-                    // The JDK looks no further. The certificate may also be revoked, or no longer allowed.
-                    return trust instanceof PeerTrust peers ? peers.refusal(chain) : Optional.empty();
-                }
-            }
-        }
-        return Optional.empty();
+        return trust.refusal(chain, isDialled, true);
     }
 
-    private static boolean isExpiry(Throwable refusal) {
-        for (Throwable cause = refusal; cause != null; cause = cause.getCause()) {
-            if (cause instanceof CertificateExpiredException) {
-                return true;
-            }
-        }
-        return false;
+    /** Why a client with these certificates would fail a full handshake now, in words; empty if it would not. */
+    public Optional<String> refusalOfNewClient(X509Certificate[] chain) {
+        return trust.refusal(chain, false, false);
     }
 
     /** This member's certificate. */
     public X509Certificate certificate() {
         return certificate;
+    }
+
+    /** Why peers refuse this member's certificate at this time, with its dates; empty if it is valid. */
+    public Optional<String> invalidity() {
+        try {
+            certificate.checkValidity();
+            return Optional.empty();
+        } catch (CertificateException notNow) {
+            return Optional.of(Certificates.validity(certificate));
+        }
     }
 
     /** Whether the files still hold the same bytes. Blocks while it reads them. */

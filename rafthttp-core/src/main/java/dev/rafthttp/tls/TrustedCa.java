@@ -1,9 +1,7 @@
 package dev.rafthttp.tls;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +25,7 @@ public final class TrustedCa {
      */
     public static TrustedCa read(Path file) throws IOException {
         try {
-            return new TrustedCa(file, Certificates.read(PemFile.parse(Files.readAllBytes(file))));
+            return new TrustedCa(file, Certificates.read(PemFile.parse(TlsLoader.content(file))));
         } catch (UnusableException e) {
             throw new IOException("the file " + e.problem(), e);
         }
@@ -45,13 +43,18 @@ public final class TrustedCa {
 
     /** A context for connections to servers whose certificates come from these CAs. */
     public SSLContext newContext() {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, TlsLoader.issuers(certificates), null);
-            return context;
-        } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("this JVM has no TLS", e);
-        }
+        return PeerTrust.of(certificates, AllowedPeers.ANY, RevokedCertificates.NONE)
+                .newContext();
+    }
+
+    /** A new context that trusts the JVM's default CAs, and whose handshakes also fail if a check refuses the server. */
+    public static SSLContext newJvmContext(CertificateCheck check) {
+        return JvmCas.TRUST.expecting(check).newContext();
+    }
+
+    /** Loaded at the first use. */
+    private static final class JvmCas {
+        private static final PeerTrust TRUST = PeerTrust.of(List.of(), AllowedPeers.ANY, RevokedCertificates.NONE);
     }
 
     @Override

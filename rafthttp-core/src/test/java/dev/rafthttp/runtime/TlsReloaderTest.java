@@ -193,4 +193,19 @@ class TlsReloaderTest {
                 .isInstanceOf(TlsFilesException.class)
                 .hasMessageContaining("key file " + files.keyFile() + " is not there");
     }
+
+    @Test
+    void shouldWarnOnceWithTheDateWhenItsOwnCertificateHasExpired() throws Exception {
+        Issued expired = ca.issueExpired("member", "127.0.0.1");
+        write(files.certFile(), expired.certificatePem());
+        write(files.keyFile(), expired.keyPem());
+
+        pass();
+
+        assertThat(log.warnings())
+                .singleElement()
+                .asString()
+                .contains(files.certFile() + " is not valid")
+                .contains("expired at " + expired.certificate().getNotAfter().toInstant());
+    }
 }

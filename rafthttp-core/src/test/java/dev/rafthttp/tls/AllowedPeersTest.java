@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.fixture.TestCa;
 import java.net.Socket;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.stream.Stream;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -168,7 +166,8 @@ class AllowedPeersTest {
         X509Certificate other = certificate("other", "127.0.0.1");
         X509Certificate foreign =
                 new TestCa("foreign").issue("allowed", "127.0.0.1").certificate();
-        PeerTrust trust = new PeerTrust(trustOf(ca), AllowedPeers.withCommonName("allowed"), RevokedCertificates.NONE);
+        PeerTrust trust = PeerTrust.of(
+                List.of(ca.certificate()), AllowedPeers.withCommonName("allowed"), RevokedCertificates.NONE);
 
         for (Check check : checks(trust)) {
             check.of(allowed);
@@ -192,14 +191,5 @@ class AllowedPeersTest {
                 one -> trust.checkServerTrusted(new X509Certificate[] {one}, "ECDHE_ECDSA"),
                 one -> trust.checkClientTrusted(new X509Certificate[] {one}, "EC", socket),
                 one -> trust.checkServerTrusted(new X509Certificate[] {one}, "ECDHE_ECDSA", socket));
-    }
-
-    private static X509ExtendedTrustManager trustOf(TestCa ca) throws Exception {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        store.setCertificateEntry("ca", ca.certificate());
-        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(store);
-        return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 }

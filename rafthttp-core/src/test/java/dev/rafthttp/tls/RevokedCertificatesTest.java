@@ -14,6 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which certificates are revoked, and which files can be used. */
 class RevokedCertificatesTest {
@@ -121,5 +123,24 @@ class RevokedCertificatesTest {
         assertThat(material.refusal(new X509Certificate[] {expired}, false)).isEmpty();
         assertThat(material.refusal(new X509Certificate[] {revoked}, false))
                 .hasValueSatisfying(why -> assertThat(why).contains("has been revoked since"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true"})
+    void shouldRefuseACertificateWhenItsIntermediateCaIsRevoked(
+            boolean isTrusted, boolean isShown, @TempDir Path folder) throws Exception {
+        TestCa intermediate = ca.intermediate("intermediate");
+        X509Certificate leaf = intermediate.issue("leaf", "127.0.0.1").certificate();
+        X509Certificate[] chain =
+                isShown ? new X509Certificate[] {leaf, intermediate.certificate()} : new X509Certificate[] {leaf};
+        PeerTls tls = ca.mutual(folder, "member", "127.0.0.1");
+        Files.writeString(tls.trustedCaFile().orElseThrow(), ca.pem() + (isTrusted ? intermediate.pem() : ""));
+        Path file = Files.write(folder.resolve("revoked.crl"), pem(ca.revoke(intermediate.certificate())));
+
+        TlsMaterial revoking = TlsMaterial.load(tls.refusingRevoked(file));
+
+        assertThat(TlsMaterial.load(tls).refusalOfNewClient(chain)).isEmpty();
+        assertThat(List.of(revoking.refusalOfNewClient(chain), revoking.refusal(chain, true)))
+                .allSatisfy(why -> assertThat(why.orElseThrow()).contains("CN=intermediate", "has been revoked"));
     }
 }

@@ -168,18 +168,19 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldRefuseAPeerWhenItShowsNoCertificate() {
+    void shouldNameTheCaWhenAPeerHasACertificateOfAnother() {
         TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestCa other = new TestCa("other");
         PeerTls stranger = other.mutual(folder, "unauthenticated client", "127.0.0.1");
-        // It trusts the others, but its certificate is of no CA that they trust; so its TLS shows none.
+        // It trusts the others, but its certificate is of no CA that they trust.
         TestMember three =
                 member(3, PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("one-ca.pem")));
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
-        awaitLine(handshakes, "it presents no certificate of the trusted CA");
+        awaitLine(handshakes, "its certificate is not trusted (the certificate of \"CN=unauthenticated client\"");
+        awaitLine(handshakes, "comes from the CA \"CN=other\", which is not trusted");
         awaitLine(dials, "cannot be reached at " + one.url() + ": SSL");
         awaitLine(dials, "cannot be reached at " + three.url() + ": SSLHandshakeException");
         assertThat(areAttached(three, one)).isFalse();

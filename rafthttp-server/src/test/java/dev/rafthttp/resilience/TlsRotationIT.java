@@ -253,7 +253,7 @@ class TlsRotationIT {
     @ParameterizedTest
     @CsvSource({
         "expired, its certificate has expired",
-        "foreign, it presents no certificate of the trusted CA",
+        "foreign, comes from the CA \"CN=foreign\"",
         "of another member, 412 \"certificate of another member"
     })
     void shouldKeepTheStreamsWhenNobodyAcceptsTheNewCertificate(String kind, String reason) throws Exception {

@@ -170,7 +170,7 @@ class TlsReloadTest {
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .singleElement()
                 .asString()
-                .contains("it presents no certificate of the trusted CA"));
+                .contains("its certificate is not trusted", "comes from the CA \"CN=ca\", which is not trusted"));
     }
 
     @Test

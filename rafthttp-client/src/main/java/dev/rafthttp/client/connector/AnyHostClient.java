@@ -5,6 +5,10 @@ import java.net.URI;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.HttpClientTransport;
 import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.transport.HttpResponse;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
 
 /**
@@ -39,6 +43,23 @@ public class AnyHostClient extends HttpClient {
                 + text.substring(start + url.getRawAuthority().length()));
         Request request = super.newRequest(asJettyTakesIt).host(host.name());
         return request.port(host.port() < 0 ? request.getPort() : host.port());
+    }
+
+    /**
+     * Closes the connection of a request if the response is a refusal. The server may not be the one that is meant, and only a
+     * new connection looks its name up again.
+     */
+    public static Request closingOnRefusal(Request request) {
+        return request.onResponseHeaders(response -> {
+            if (response.getStatus() >= HttpStatus.MULTIPLE_CHOICES_300) {
+                closeAfter(response);
+            }
+        });
+    }
+
+    /** Closes the connection after a response, instead of keeping it in the pool. Call when its headers have arrived. */
+    public static void closeAfter(Response response) {
+        ((HttpResponse) response).addHeader(HttpFields.CONNECTION_CLOSE);
     }
 
     @Override

@@ -1,57 +1,61 @@
 package dev.rafthttp.client.connector;
 
+import dev.rafthttp.tls.CertificateCheck;
 import dev.rafthttp.tls.CertificateNames;
 import java.security.cert.X509Certificate;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
+import org.eclipse.jetty.client.Destination;
+import org.eclipse.jetty.client.Origin;
+import org.eclipse.jetty.io.ssl.SslClientConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * TLS to peers. A certificate must be for the host that is dialled. The JDK checks that, except that it refuses every
- * certificate for a host with {@code _}. For such a host this class checks the certificate, as Go does.
+ * TLS to peers. Whether a certificate is that of the dialled peer is decided within the handshake, because Jetty may write a
+ * request before it tells any listener. Each connection has a context of its own, because a resumed session would skip the check.
+ *
+ * <p>The JDK checks the host, except that it refuses every certificate for a host with {@code _}. For such a host this class
+ * checks it, as Go does.
  */
-class AnyHostTls extends SslContextFactory.Client {
-    private static final Logger LOG = LoggerFactory.getLogger(AnyHostTls.class);
-
+abstract class AnyHostTls extends SslContextFactory.Client implements SslClientConnectionFactory.SslEngineFactory {
     private final boolean isHostReplaced;
 
-    AnyHostTls() {
-        this(false);
-    }
-
-    /** @param isHostReplaced whether another check of each certificate replaces the check of its host */
+    /** @param isHostReplaced whether the subclass's check of each certificate replaces the check of its host */
     AnyHostTls(boolean isHostReplaced) {
         this.isHostReplaced = isHostReplaced;
         setEndpointIdentificationAlgorithm("HTTPS");
-        setHostnameVerifier((host, session) -> isHostReplaced || isCheckedByJdk(host) || isFor(host, session));
     }
 
-    private static boolean isCheckedByJdk(@Nullable String host) {
-        return host == null || host.indexOf('_') < 0;
-    }
+    /** The context of one connection, whose handshake includes a check. */
+    abstract SSLContext newContext(Origin origin, CertificateCheck ofHost);
 
     @Override
-    public void customize(SSLEngine engine) {
-        super.customize(engine);
-        if (isHostReplaced || !isCheckedByJdk(engine.getPeerHost())) {
+    public SSLEngine newSslEngine(String host, int port, Map<String, Object> context) {
+        Destination destination = (Destination) Objects.requireNonNull(context.get(Destination.CONTEXT_KEY));
+        SSLEngine engine = newContext(destination.getOrigin(), certificate -> refusal(certificate, host))
+                .createSSLEngine(host, port);
+        customize(engine);
+        if (isHostReplaced || !isCheckedByJdk(host)) {
             SSLParameters parameters = engine.getSSLParameters();
             // Null would keep the algorithm that is set.
             parameters.setEndpointIdentificationAlgorithm("");
             engine.setSSLParameters(parameters);
         }
+        return engine;
     }
 
-    private static boolean isFor(String host, SSLSession session) {
-        try {
-            return CertificateNames.cover((X509Certificate) session.getPeerCertificates()[0], host);
-        } catch (SSLPeerUnverifiedException e) {
-            LOG.debug("{} has no certificate", host, e);
-            return false;
-        }
+    private Optional<String> refusal(X509Certificate certificate, String host) {
+        return isHostReplaced || isCheckedByJdk(host) || CertificateNames.cover(certificate, host)
+                ? Optional.empty()
+                : Optional.of(
+                        "the certificate of " + certificate.getSubjectX500Principal() + " is not for the host " + host);
+    }
+
+    private static boolean isCheckedByJdk(String host) {
+        return host.indexOf('_') < 0;
     }
 }

@@ -4,15 +4,16 @@ import dev.rafthttp.jetty.FollowedTls;
 import dev.rafthttp.jetty.TrustSweep;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.TlsReloader;
-import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.CertificateCheck;
 import dev.rafthttp.tls.TlsMaterial;
 import java.net.URI;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import org.eclipse.jetty.client.ConnectionPool;
-import org.eclipse.jetty.client.Destination;
+import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.client.DuplexConnectionPool;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Origin;
@@ -37,8 +38,7 @@ public final class ClientTls {
      */
     public static HttpClientTransportOverHTTP transport(Optional<TlsReloader> files) {
         return files.<HttpClientTransportOverHTTP>map(tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
-                .orElseGet(() -> new HttpClientTransportOverHTTP(
-                        new PeerConnector(MemberBinding.NONE, (member, certificate) -> {})));
+                .orElseGet(() -> new HttpClientTransportOverHTTP(new PeerConnector((member, certificate) -> {})));
     }
 
     /**
@@ -53,17 +53,49 @@ public final class ClientTls {
         return Optional.ofNullable(origin.getTag()).filter(Certificates.class::isInstance);
     }
 
+    /** Begins no further request on a connection that is older than this. */
+    public static void limitAge(HttpClientTransportOverHTTP transport, Duration age) {
+        transport.setConnectionPoolFactory(destination -> {
+            DuplexConnectionPool pool = new DuplexConnectionPool(
+                    destination, destination.getHttpClient().getMaxConnectionsPerDestination());
+            // 0 would be for ever.
+            pool.setMaxDuration(Math.max(1, age.toMillis()));
+            return pool;
+        });
+    }
+
     /** Makes a factory that uses the files as they are now, and again whenever they have changed. */
     private static SslContextFactory.Client following(TlsReloader files) {
-        return FollowedTls.follow(
-                files, new AnyHostTls(files.files().binding().mayReplaceHost()), "peers that are dialled");
+        return FollowedTls.follow(files, new MemberTls(files), "peers that are dialled");
+    }
+
+    /** Fails the handshake unless the certificate is that of the member for which the connection's requests are tagged. */
+    private static final class MemberTls extends AnyHostTls {
+        private final TlsReloader files;
+
+        MemberTls(TlsReloader files) {
+            super(files.files().binding().mayReplaceHost());
+            this.files = files;
+        }
+
+        @Override
+        SSLContext newContext(Origin origin, CertificateCheck ofHost) {
+            if (!(origin.getTag() instanceof Certificates dialled)) {
+                throw new IllegalArgumentException(
+                        "the request to " + origin.asString() + " is not tagged with a member");
+            }
+            URI url = URI.create(origin.asString());
+            return dialled.own()
+                    .newContext(certificate -> ofHost.refusal(certificate)
+                            .or(() -> files.files().binding().refusalOfDialled(certificate, dialled.peer(), url)));
+        }
     }
 
     /**
      * The certificates with which new connections to a peer begin. They are a part of the tag by which Jetty keeps
      * connections apart. So no request goes by a connection that began with other ones.
      */
-    record Certificates(MemberId peer, TlsMaterial own, Shown shown) {
+    record Certificates(MemberId peer, List<String> names, TlsMaterial own, Shown shown) {
         @Override
         public String toString() {
             return "this member's certificate " + nameOf(own.certificate()) + " and the peer's " + shown;
@@ -114,28 +146,16 @@ public final class ClientTls {
             super(connector(files, shown));
             this.files = files;
             this.shown = shown;
-            setConnectionPoolFactory(this::newPool);
+            // The next connection shows whether the peer's certificate has changed.
+            limitAge(this, files.files().renewalStep());
         }
 
         private static PeerConnector connector(TlsReloader files, Map<MemberId, Shown> shown) {
-            PeerConnector connector = new PeerConnector(
-                    files.files().binding(),
-                    (member, certificate) ->
-                            shown.computeIfPresent(member, (same, before) -> before.next(certificate)));
+            PeerConnector connector = new PeerConnector((member, certificate) ->
+                    shown.computeIfPresent(member, (same, before) -> before.next(certificate)));
             connector.setSslContextFactory(following(files));
             files.watch(new TrustSweep(connector::connections, true, files));
             return connector;
-        }
-
-        /**
-         * A connection is not used for ever, so that its successor shows whether the peer's certificate has changed.
-         */
-        private ConnectionPool newPool(Destination destination) {
-            DuplexConnectionPool pool =
-                    new DuplexConnectionPool(destination, getHttpClient().getMaxConnectionsPerDestination());
-            // 0 would be for ever.
-            pool.setMaxDuration(Math.max(1, files.files().renewalStep().toMillis()));
-            return pool;
         }
 
         @Override
@@ -145,7 +165,11 @@ public final class ClientTls {
                     ? new Origin(
                             origin.getScheme(),
                             origin.getAddress(),
-                            new Certificates(peer, files.material(), shown.computeIfAbsent(peer, first -> new Shown())),
+                            new Certificates(
+                                    peer,
+                                    files.files().binding().namesOf(peer, List.of(URI.create(origin.asString()))),
+                                    files.material(),
+                                    shown.computeIfAbsent(peer, first -> new Shown())),
                             origin.getProtocol(),
                             origin.getTransport())
                     : origin;

@@ -1,5 +1,10 @@
 package dev.rafthttp.client.connector;
 
+import dev.rafthttp.tls.CertificateCheck;
+import dev.rafthttp.tls.TrustedCa;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.client.Origin;
+
 /**
  * The JVM's default TLS, loaded when the first peer at an {@code https} URL is dialled. Jetty would load it when the
  * client starts. The JVM then reads all certificates that it trusts, which takes a tenth of the start of a relay, and a
@@ -7,6 +12,15 @@ package dev.rafthttp.client.connector;
  */
 final class LateTls extends AnyHostTls {
     private boolean ready;
+
+    LateTls() {
+        super(false);
+    }
+
+    @Override
+    SSLContext newContext(Origin origin, CertificateCheck ofHost) {
+        return TrustedCa.newJvmContext(ofHost);
+    }
 
     /** Loads nothing yet; {@link #makeReady} does. */
     @Override

@@ -104,9 +104,14 @@ public final class PeerAddresses implements SocketAddressResolver {
         this(lookup, executor, scheduler, patience, SILENCE);
     }
 
+    /** Whether the host of a URL is an IP address, and not a name. */
+    public static boolean isLiteral(String host) {
+        return IP_ADDRESS.matcher(host).matches();
+    }
+
     @Override
     public void resolve(String host, int port, Map<String, Object> context, Promise<List<InetSocketAddress>> promise) {
-        if (IP_ADDRESS.matcher(host).matches()) {
+        if (isLiteral(host)) {
             InetSocketAddress address = new InetSocketAddress(host, port);
             if (!address.isUnresolved()) {
                 promise.succeeded(List.of(address));

@@ -4,11 +4,9 @@ import dev.rafthttp.jetty.ReadyEndPoint;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.FewThreads;
 import dev.rafthttp.runtime.SelfConnection;
-import dev.rafthttp.tls.MemberBinding;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.SocketAddress;
-import java.net.URI;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
@@ -16,13 +14,11 @@ import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import org.eclipse.jetty.client.Destination;
 import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.io.ClientConnectionFactory;
@@ -49,16 +45,12 @@ final class PeerConnector extends ClientConnector {
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
     private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
 
-    private final MemberBinding binding;
     private final BiConsumer<MemberId, X509Certificate> shown;
     private volatile boolean stopped;
 
-    /**
-     * @param binding decides which members a peer's certificate may speak for
-     * @param shown told which certificate a member has shown, at each handshake
-     */
-    PeerConnector(MemberBinding binding, BiConsumer<MemberId, X509Certificate> shown) {
-        this.binding = binding;
+    /** @param shown told which certificate a member has shown, at each handshake */
+    PeerConnector(BiConsumer<MemberId, X509Certificate> shown) {
+
         this.shown = shown;
     }
 
@@ -99,10 +91,7 @@ final class PeerConnector extends ClientConnector {
         };
     }
 
-    /**
-     * Closes a connection if another member answers than the one that was dialled. The tag of each request says which
-     * member it is for, and Jetty keeps the connections of each tag apart.
-     */
+    /** Notes which certificate the dialled member has shown. */
     private final class DialledMember implements SslHandshakeListener {
         private final Origin origin;
 
@@ -113,14 +102,8 @@ final class PeerConnector extends ClientConnector {
         @Override
         public void handshakeSucceeded(Event event) throws SSLException {
             if (origin.getTag() instanceof ClientTls.Certificates dialled) {
-                MemberId member = dialled.peer();
-                X509Certificate certificate =
-                        (X509Certificate) event.getSSLEngine().getSession().getPeerCertificates()[0];
-                Optional<String> refusal = binding.refusalOfDialled(certificate, member, URI.create(origin.asString()));
-                if (refusal.isPresent()) {
-                    throw new SSLPeerUnverifiedException(refusal.get());
-                }
-                shown.accept(member, certificate);
+                shown.accept(dialled.peer(), (X509Certificate)
+                        event.getSSLEngine().getSession().getPeerCertificates()[0]);
             }
         }
     }

@@ -7,11 +7,14 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.tls.CertificateCheck;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import java.io.EOFException;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -19,13 +22,17 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSocket;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.util.SocketAddressResolver;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,6 +45,7 @@ class AnyHostClientTest {
     private final Queue<String> asked = new ConcurrentLinkedQueue<>();
     private HttpServer server;
     private HttpClient http;
+    private SSLContext serverTls;
 
     @TempDir
     private Path folder;
@@ -82,8 +90,15 @@ class AnyHostClientTest {
         PeerTls files = ca.mutual(folder, "peer", certified);
         HttpsServer https = HttpsServer.create(free(), 0);
         https.setHttpsConfigurator(new HttpsConfigurator(TlsMaterial.load(files).newContext()));
-        AnyHostTls tls = new AnyHostTls();
-        tls.setSslContext(TlsMaterial.load(files).newContext());
+        TlsMaterial material = TlsMaterial.load(files);
+        AnyHostTls tls = new AnyHostTls(false) {
+            @Override
+            SSLContext newContext(Origin origin, CertificateCheck ofHost) {
+                return material.newContext(ofHost);
+            }
+        };
+        tls.setSslContext(material.newContext());
+        serverTls = material.newContext();
         ClientConnector connector = new ClientConnector();
         connector.setSslContextFactory(tls);
         return start(https, new AnyHostClient(new HttpClientTransportOverHTTP(connector)));
@@ -124,5 +139,19 @@ class AnyHostClientTest {
                 // The end of the connection, if the request hears of that before it hears of the handshake's failure.
                 .isInstanceOfAny(SSLHandshakeException.class, SSLPeerUnverifiedException.class, EOFException.class);
         assertThat(asked).isEmpty();
+    }
+
+    @Test
+    void shouldCompleteNoHandshakeWhenTheCertificateIsNotForAHostWithAnUnderscore() throws Exception {
+        startTls("other");
+        try (ServerSocket impostor =
+                serverTls.getServerSocketFactory().createServerSocket(0, 1, InetAddress.getByAddress(LOOPBACK))) {
+            http.newRequest("https://galera_etcd:" + impostor.getLocalPort() + "/")
+                    .send(result -> {});
+
+            try (SSLSocket socket = (SSLSocket) impostor.accept()) {
+                assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
+            }
+        }
     }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.tls.MemberBinding;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PeerConnectorTest {
-    private final PeerConnector connector = new PeerConnector(MemberBinding.NONE, (member, certificate) -> {});
+    private final PeerConnector connector = new PeerConnector((member, certificate) -> {});
 
     @BeforeEach
     void start() throws Exception {

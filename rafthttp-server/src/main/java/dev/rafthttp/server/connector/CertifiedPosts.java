@@ -15,7 +15,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.io.Content;
-import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -30,6 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class CertifiedPosts extends Handler.Wrapper {
     private static final Logger LOG = LoggerFactory.getLogger(CertifiedPosts.class);
     private static final String SENDER = CertifiedPosts.class.getName() + ".sender";
+
+    private static final String CHECK = CertifiedPosts.class.getName() + ".check";
 
     private final LogLimiter refusals = new LogLimiter(System::nanoTime);
     private final MemberBinding binding;
@@ -52,6 +53,12 @@ public final class CertifiedPosts extends Handler.Wrapper {
     /** The member whose certificate a post came with; empty if no handler of this kind has checked that. */
     public static Optional<MemberId> sender(Request request) {
         return Optional.ofNullable((MemberId) request.getAttribute(SENDER));
+    }
+
+    /** Whether the certificate of a post is still that of its sender, who may have moved while the body arrived. */
+    public static boolean isStillCertified(Request request) {
+        return !(request.getAttribute(CHECK) instanceof CertifiedPosts check)
+                || check.refusal(request).isEmpty();
     }
 
     @Override
@@ -81,16 +88,14 @@ public final class CertifiedPosts extends Handler.Wrapper {
                 request.getComponents().getExecutor(),
                 request.getComponents().getScheduler(),
                 callback);
-        Content.Sink.write(response, true, Refusal.CERTIFICATE_MISMATCH.words() + " (" + refusal.get() + ")\n", rest);
+        Content.Sink.write(response, true, Refusal.CERTIFICATE_MISMATCH.words() + "\n", rest);
         return true;
     }
 
     private Optional<String> refusal(Request request) {
         String from = request.getHeaders().get(Protocol.SERVER_FROM);
-        EndPoint.SslSessionData tls =
-                request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();
-        X509Certificate[] chain = tls == null ? null : tls.peerCertificates();
-        if (from == null || chain == null || chain.length == 0) {
+        X509Certificate[] chain = ClientTrust.chainOf(request.getConnectionMetaData());
+        if (from == null || chain.length == 0) {
             return Optional.of("it names no sender, or shows no certificate");
         }
         MemberId sender;
@@ -104,6 +109,7 @@ public final class CertifiedPosts extends Handler.Wrapper {
             impersonated.accept(sender);
         } else {
             request.setAttribute(SENDER, sender);
+            request.setAttribute(CHECK, this);
         }
         return refusal;
     }

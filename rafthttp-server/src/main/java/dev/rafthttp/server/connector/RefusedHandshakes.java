@@ -7,6 +7,7 @@ import java.net.SocketAddress;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
@@ -23,7 +24,7 @@ final class RefusedHandshakes implements SslHandshakeListener {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedHandshakes.class);
 
     /** The log shows this many characters of a TLS error. The error may quote a certificate, which anybody can send. */
-    private static final int SHOWN_CHARACTERS = 300;
+    private static final int SHOWN_CHARACTERS = 400;
 
     /** Matches no message. */
     private static final String NEVER = "(?!)";
@@ -36,10 +37,11 @@ final class RefusedHandshakes implements SslHandshakeListener {
         NOT_ALLOWED("its certificate is not among those that are allowed", NEVER),
         REVOKED("its certificate is revoked", NEVER),
         EXPIRED("its certificate has expired", NEVER),
+        NOT_YET_VALID("its certificate is not valid yet", NEVER),
         NO_CERTIFICATE(
                 "it presents no certificate of the trusted CA, which this member requires",
                 "empty client certificate chain"),
-        UNTRUSTED("its certificate is not trusted", "PKIX path|certpath"),
+        UNTRUSTED("its certificate is not trusted", "the certificate of"),
         REFUSES_OURS("it rejects our certificate, or every TLS version that we offer", "received fatal alert"),
         LATE("it did not end the handshake in time", "no whole handshake"),
         NO_TLS("it does not use TLS; it may have an http URL of this member instead of https", "plaintext connection"),
@@ -66,6 +68,9 @@ final class RefusedHandshakes implements SslHandshakeListener {
                 }
                 if (cause instanceof CertificateExpiredException) {
                     return EXPIRED;
+                }
+                if (cause instanceof CertificateNotYetValidException) {
+                    return NOT_YET_VALID;
                 }
             }
             return Arrays.stream(values())

@@ -2,9 +2,17 @@ package dev.rafthttp.server.connector;
 
 import dev.rafthttp.jetty.FollowedTls;
 import dev.rafthttp.runtime.TlsReloader;
+import java.util.Optional;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLException;
+import org.eclipse.jetty.io.QuietException;
 import org.eclipse.jetty.server.AbstractConnector;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
@@ -15,10 +23,12 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 public final class ServerTls {
     private final SslContextFactory.Server tls = new SslContextFactory.Server();
     private final RefusedHandshakes refused;
+    private final ClientTrust trust;
 
     /** Uses the files as they are now, and again whenever they have changed. */
     public ServerTls(TlsReloader files, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
+        trust = new ClientTrust(Optional.of(files));
         tls.setNeedClientAuth(files.files().clientCertAuth());
         FollowedTls.follow(files, tls, "clients that dial");
         // Otherwise the first connector would own it, and end the TLS of all others when that connector
@@ -46,6 +56,25 @@ public final class ServerTls {
         connector.addFirstConnectionFactory(factory);
         connector.addBean(refused);
         connector.addBean(new HandshakeDeadline(connector.getScheduler(), refused));
+    }
+
+    /** Closes the connections of clients that are not {@linkplain ClientTrust trusted}, as if their handshakes had failed. */
+    Handler before(Handler handler) {
+        return new Handler.Wrapper(handler) {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                ConnectionMetaData connection = request.getConnectionMetaData();
+                Optional<String> refusal = trust.refusal(connection);
+                if (refusal.isEmpty()) {
+                    return super.handle(request, response, callback);
+                }
+                SSLException untrusted = new SSLException(refusal.get());
+                refused.log(connection.getRemoteSocketAddress(), untrusted);
+                connection.getConnection().getEndPoint().close(untrusted);
+                callback.failed(new QuietException.Exception(untrusted));
+                return true;
+            }
+        };
     }
 
     /** How many handshakes have failed, or took too long. */

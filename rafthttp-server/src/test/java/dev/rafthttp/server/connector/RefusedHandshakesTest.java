@@ -33,8 +33,8 @@ class RefusedHandshakesTest {
             value = {
                 "Empty client certificate chain | it presents no certificate of the trusted CA",
                 "(certificate_required) Empty client certificate chain | it presents no certificate of the trusted CA",
-                "PKIX path building failed: no path | its certificate is not trusted",
-                "(certificate_unknown) PKIX path validation failed: expired | its certificate is not trusted",
+                "the certificate of CN=a comes from the CA CN=b, which is not trusted | its certificate is not trusted",
+                "(certificate_unknown) the certificate of CN=a is refused: no path | its certificate is not trusted",
                 "Received fatal alert: certificate_unknown | it rejects our certificate",
                 "Unrecognized SSL message, plaintext connection? | it does not use TLS",
                 "no whole handshake within 10 s | it did not end the handshake in time",
@@ -55,7 +55,7 @@ class RefusedHandshakesTest {
     void shouldSayOncePerReasonAndIntervalWhenManyAreRefused() {
         for (int i = 0; i < 3; i++) {
             refuse("Empty client certificate chain");
-            refuse("PKIX path building failed");
+            refuse("the certificate of CN=a is refused");
         }
         scheduler.advance(Duration.ofSeconds(5));
         refuse("Empty client certificate chain");
@@ -69,12 +69,12 @@ class RefusedHandshakesTest {
 
     @Test
     void shouldLogOneShortLineWhenACertificateQuotesManyAndControlCharacters() {
-        refuse("PKIX path validation failed: CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
+        refuse("the certificate of CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
 
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
-                .hasSizeLessThan(500)
+                .hasSizeLessThan(600)
                 .doesNotContain("\n", "\u001b");
     }
 

@@ -20,14 +20,17 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManagerFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
@@ -196,5 +199,26 @@ class ServerTlsTest {
             assertThat(ask(client)).isEqualTo("HTTP/1.1 204 No Content");
             assertThat(client.getSession().getProtocol()).isEqualTo("TLSv1.3");
         }
+    }
+
+    @Test
+    void shouldRefuseAClientWhenItShowsNoCertificate() throws Exception {
+        int port = listen(TlsProtocol.ANY);
+        KeyStore trusted = KeyStore.getInstance("JKS");
+        trusted.load(null, null);
+        trusted.setCertificateEntry("ca", ca.certificate());
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trusted);
+        SSLContext anonymous = SSLContext.getInstance("TLS");
+        anonymous.init(null, trust.getTrustManagers(), null);
+
+        try (Socket client = anonymous.getSocketFactory().createSocket("127.0.0.1", port)) {
+            assertThatThrownBy(() -> ask(client)).isInstanceOf(IOException.class);
+        }
+
+        await().untilAsserted(() -> assertThat(refused.warnings())
+                .singleElement()
+                .asString()
+                .contains("it presents no certificate of the trusted CA"));
     }
 }

@@ -96,7 +96,7 @@ class ApiTlsTest {
     void shouldBeToldNothingWhenItsCertificateIsOfAnotherCa() {
         assertThatThrownBy(() -> ask(SECRET, new TestCa("other"), Map.of()))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("PKIX path");
+                .hasMessageContaining("comes from the CA \"CN=ca\", which is not trusted");
     }
 
     @Test
