@@ -19,8 +19,8 @@ import java.util.List;
  *     connection's begin on
  * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE}; 0 for no minimum.
  *     Streams have no minimum
- * @param requestsPerSecond of one member, and of the unauthenticated clients at one address, on average; 1,000 may come in a
- *     row, and further ones have to wait. 0 for no limit. A stream is one request
+ * @param requestsPerSecond on average: from one address, of the requests that no member would send; and on one connection, of
+ *     the GET requests. 1,000 may come in a row, and further ones have to wait. 0 for no limit. The posts of members have no limit
  */
 public record AccessLimits(
         int connections, int connectionsPerMember, Duration headTime, int bodyBytesPerSecond, int requestsPerSecond) {
@@ -37,7 +37,7 @@ public record AccessLimits(
 
     private static final int USUAL_BODY_RATE = 1 << 10;
 
-    /** A member posts while a stream is down, and then mostly heartbeats and votes. These are a few dozen per second. */
+    /** Ten times as many as the dials of a member that is refused. */
     private static final int USUAL_REQUEST_RATE = 100;
 
     /** Of {@link #connections}. */

@@ -120,6 +120,11 @@ public final class BlockingRaft implements RaftCallback, AutoCloseable {
     }
 
     @Override
+    public boolean acceptsUnknownTypes() {
+        return reports.acceptsUnknownTypes();
+    }
+
+    @Override
     public boolean isIdRemoved(MemberId id) {
         return reports.isIdRemoved(id);
     }

@@ -37,6 +37,8 @@ public enum DropReason {
      * MsgSnap.
      */
     WRONG_LANE("wrong_lane"),
+    /** The number of its type is unknown, and Raft has not {@linkplain RaftCallback#acceptsUnknownTypes asked for} such messages. */
+    UNKNOWN_TYPE("unknown_type"),
     /** It has zero bytes. */
     EMPTY("empty");
 

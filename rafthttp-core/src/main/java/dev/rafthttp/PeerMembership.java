@@ -27,7 +27,8 @@ public interface PeerMembership {
     void addPeer(MemberId id, List<URI> urls, Dialect dialect);
 
     /**
-     * Changes the URLs of a peer. They are used from the next dial on.
+     * Changes the URLs of a peer. Streams and snapshots to a URL that is no longer listed are closed, and so are incoming
+     * streams whose certificate is not for the new URLs.
      *
      * @throws IllegalArgumentException if there is no such peer, or the URLs are not as in {@link #addPeer}
      */

@@ -46,6 +46,28 @@ public final class Protocol {
      * <p>WIRE: this header is ours. etcd members neither send nor read it.
      */
     public static final String INSTANCE = "X-Rafthttp-Instance";
+    /**
+     * In the response to a probe: the SHA-256 of the responder's {@link #INSTANCE}, in hexadecimal. It tells which process is at
+     * a member's URL, without giving away the value that would let others pass for it.
+     *
+     * <p>WIRE: this header is ours.
+     */
+    public static final String INSTANCE_DIGEST = "X-Rafthttp-Instance-Digest";
+
+    /**
+     * Extensions of the push dialect, separated by commas: in the request those that the sender offers, in the response those of
+     * them that are in use. Unknown ones are ignored.
+     *
+     * <p>WIRE: this header is ours.
+     */
+    public static final String EXTENSIONS = "X-Rafthttp-Extensions";
+
+    /**
+     * An {@linkplain #EXTENSIONS extension}: each acknowledgement is three u64 instead of one, the messages delivered, the
+     * messages refused, and the link heartbeats read since the stream began.
+     */
+    public static final String FULL_ACKS = "full-acks";
+
     /** The member for which a stream is meant. */
     public static final String RAFT_TO = "X-Raft-To";
 

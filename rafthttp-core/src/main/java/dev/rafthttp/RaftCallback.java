@@ -42,8 +42,7 @@ public interface RaftCallback {
      *   <li>the type is not one that Raft only sends to itself.
      * </ul>
      *
-     * <p>A type with an unknown number is passed on too, because a relay needs it. Then {@code hasType()} is false, and
-     * {@code getType()} returns MsgHup. A Raft node must not process such a message as a MsgHup.
+     * <p>A message whose type has an unknown number is dropped too, unless {@link #acceptsUnknownTypes}.
      *
      * @return {@link #TAKEN}, or a stage that is completed when Raft has taken the message. A stage that is completed
      *     exceptionally has the same effect as an exception that is thrown
@@ -65,6 +64,15 @@ public interface RaftCallback {
      */
     default CompletionStage<Void> process(Message message, MemberId sender) throws Exception {
         return process(message);
+    }
+
+    /**
+     * Whether {@link #process} also gets messages whose type has an unknown number, as a relay needs. Protobuf keeps that number
+     * among the unknown fields: {@code hasType()} is false, and {@code getType()} returns MsgHup, which it is not. Asked when a
+     * transport or a peer is created. False unless it is overridden.
+     */
+    default boolean acceptsUnknownTypes() {
+        return false;
     }
 
     /**

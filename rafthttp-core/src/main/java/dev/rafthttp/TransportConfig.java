@@ -97,7 +97,7 @@ public record TransportConfig(
      *     error
      */
     public TransportConfig {
-        peerUrls = List.copyOf(peerUrls);
+        peerUrls = peerUrls.stream().map(PeerUrls::withLowerCaseScheme).toList();
         List<String> errors = new ArrayList<>();
         for (URI url : peerUrls) {
             PeerUrls.errorIn(url).ifPresent(errors::add);

@@ -1,28 +1,31 @@
 package dev.rafthttp.client;
 
+import dev.rafthttp.Protocol;
+import dev.rafthttp.outbound.Acknowledgement;
 import java.nio.ByteBuffer;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 
-/**
- * Reads the return path of a push stream: a sequence of u64, in pieces of any size. Used by the reading thread only.
- */
+/** Reads the return path of a push stream, in pieces of any size. Used by the reading thread only. */
 final class AcknowledgementReader {
-    private final LongConsumer acknowledged;
-    private long partial;
-    private int partialBytes;
+    private final boolean isFull;
+    private final ByteBuffer partial;
+    private final Consumer<Acknowledgement> acknowledged;
 
-    /** @param acknowledged called with each number */
-    AcknowledgementReader(LongConsumer acknowledged) {
+    /** @param isFull whether the stream uses {@link Protocol#FULL_ACKS} */
+    AcknowledgementReader(boolean isFull, Consumer<Acknowledgement> acknowledged) {
+        this.isFull = isFull;
+        this.partial = ByteBuffer.allocate((isFull ? 3 : 1) * Long.BYTES);
         this.acknowledged = acknowledged;
     }
 
     void read(ByteBuffer in) {
         while (in.hasRemaining()) {
-            partial = partial << Byte.SIZE | in.get() & 0xFF;
-            if (++partialBytes == Long.BYTES) {
-                long whole = partial;
-                partial = 0;
-                partialBytes = 0;
+            if (!partial.put(in.get()).hasRemaining()) {
+                partial.flip();
+                Acknowledgement whole = isFull
+                        ? new Acknowledgement(partial.getLong(), partial.getLong(), partial.getLong())
+                        : new Acknowledgement(partial.getLong(), 0, 0);
+                partial.clear();
                 acknowledged.accept(whole);
             }
         }

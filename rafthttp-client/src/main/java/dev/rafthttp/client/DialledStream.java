@@ -5,6 +5,9 @@ import java.net.URI;
 
 /** One stream that this member dials, in either dialect, from the dial to the end. It ends exactly once. */
 interface DialledStream {
+    /** The URL that is dialled. */
+    URI url();
+
     /** Dials. Call once. */
     void open();
 
@@ -21,6 +24,9 @@ interface DialledStream {
 
         /** The peer had accepted the stream, and then it ended. */
         void lost();
+
+        /** The stream has carried so many bytes that TLS will soon update its keys. */
+        void nearKeyLimit();
 
         /** Whether the next stream follows the end of this one at once. */
         boolean hasSuccessor();

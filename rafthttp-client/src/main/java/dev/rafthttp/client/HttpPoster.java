@@ -48,12 +48,14 @@ final class HttpPoster implements Poster {
                 .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 // At this event Jetty has a connection, and writes next.
                 .onRequestBegin(request -> outcome.begun())
+                .onResponseHeaders(response ->
+                        RefusedAnswer.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
                 .body(new BytesRequestContent(Protocol.PROTOBUF, message.toByteArray()))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {
                         Response response = result.getResponse();
-                        boolean taken = response.getStatus() == HttpStatus.NO_CONTENT_204;
+                        boolean taken = RefusedAnswer.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
                         // If a peer refuses before it has read the whole body, the request fails, but the refusal
                         // counts.
                         if (result.getResponseFailure() != null || taken && result.isFailed()) {
@@ -62,7 +64,11 @@ final class HttpPoster implements Poster {
                             outcome.delivered();
                         } else {
                             outcome.refused(RefusedAnswer.ofPost(
-                                    peer, base, response, getContentAsString(StandardCharsets.UTF_8)));
+                                    headers.cluster(),
+                                    peer,
+                                    base,
+                                    response,
+                                    getContentAsString(StandardCharsets.UTF_8)));
                         }
                     }
                 });

@@ -4,12 +4,14 @@ import com.google.protobuf.CodedOutputStream;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.snapshot.SnapshotDelivery;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class OutboundSnapshot extends BufferingResponseListener {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
+    private final ClusterId cluster;
     private final MemberId peer;
     private final Message message;
     private final SnapshotDelivery delivery;
@@ -49,6 +52,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
      * @param ended called when the exchange has ended
      */
     OutboundSnapshot(
+            ClusterId cluster,
             MemberId peer,
             Message message,
             InputStream database,
@@ -58,6 +62,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
             Request request,
             Consumer<OutboundSnapshot> ended) {
         super(MAX_RESPONSE_BYTES);
+        this.cluster = cluster;
         this.peer = peer;
         this.message = message;
         this.delivery = delivery;
@@ -99,6 +104,11 @@ final class OutboundSnapshot extends BufferingResponseListener {
         return head.flip();
     }
 
+    /** Where it is sent. */
+    URI url() {
+        return delivery.url();
+    }
+
     /** Ends the exchange at once, unless it has ended. The peer then sees an incomplete body, and stores nothing. */
     void end(RaftTransportException cause) {
         endCause.compareAndSet(null, cause);
@@ -106,10 +116,16 @@ final class OutboundSnapshot extends BufferingResponseListener {
         request.abort(cause);
     }
 
+    @Override
+    public void onHeaders(Response response) {
+        RefusedAnswer.closeUnlessSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
+        super.onHeaders(response);
+    }
+
     /** The whole response has arrived. A refusal ends the body. A success must have come after the body. */
     @Override
     public void onSuccess(Response response) {
-        if (response.getStatus() != HttpStatus.NO_CONTENT_204) {
+        if (isRefusal(response)) {
             end(refusalOf(response));
         }
     }
@@ -132,15 +148,15 @@ final class OutboundSnapshot extends BufferingResponseListener {
     }
 
     /** Whether at least the head of a response has arrived, and it is not a success. */
-    private static boolean isRefusal(@Nullable Response response) {
-        int status = response == null ? 0 : response.getStatus();
-        return status >= HttpStatus.OK_200 && status != HttpStatus.NO_CONTENT_204;
+    private boolean isRefusal(@Nullable Response response) {
+        return response != null
+                && response.getStatus() >= HttpStatus.OK_200
+                && !RefusedAnswer.isSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
     }
 
     private @Nullable RaftTransportException failureOf(Result result) {
         Response response = result.getResponse();
-        int status = response == null ? 0 : response.getStatus();
-        if (result.isSucceeded() && status == HttpStatus.NO_CONTENT_204) {
+        if (result.isSucceeded() && !isRefusal(response)) {
             return null;
         }
         RaftTransportException ours = endCause.get();
@@ -156,7 +172,8 @@ final class OutboundSnapshot extends BufferingResponseListener {
     }
 
     private RaftTransportException refusalOf(Response response) {
-        return RefusedAnswer.ofPost(peer, delivery.url(), response, getContentAsString(StandardCharsets.UTF_8));
+        return RefusedAnswer.ofPost(
+                cluster, peer, delivery.url(), response, getContentAsString(StandardCharsets.UTF_8));
     }
 
     @Override

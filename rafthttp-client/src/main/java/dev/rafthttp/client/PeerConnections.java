@@ -41,7 +41,8 @@ final class PeerConnections {
         served = dialers.entrySet().stream()
                 .map(lane -> new ServedStreamRenewal(peer, lane.getKey(), lane.getValue()))
                 .toList();
-        prober = new Prober(environment, http, peer);
+        prober = new Prober(
+                environment, http, peer, () -> dialers.values().stream().anyMatch(StreamDialer::isMisdirected));
         snapshots = new SnapshotSender(environment, http, headers, peer);
     }
 
@@ -82,6 +83,13 @@ final class PeerConnections {
                 }
             }
         }
+    }
+
+    /** Closes the streams and snapshots whose other end is no longer the peer: by its URLs, its name or the files of TLS. */
+    void closeUntrusted() {
+        peer.closeUntrusted();
+        dialers.values().forEach(StreamDialer::closeIfMoved);
+        snapshots.endUnlisted();
     }
 
     void close() {

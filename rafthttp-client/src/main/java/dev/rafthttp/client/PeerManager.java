@@ -7,12 +7,14 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.jetty.Selectors;
 import dev.rafthttp.jetty.TransportRuntime;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
@@ -34,7 +36,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -69,6 +73,7 @@ public class PeerManager implements RaftTransport {
     private final Executor redials;
     private final RequestHeaders headers;
     private final LogLimiter unknownPeerLog;
+    private final UUID instance = UUID.randomUUID();
     private final Registry registry = new Registry();
     private final StreamControl streams;
 
@@ -124,7 +129,7 @@ public class PeerManager implements RaftTransport {
         config = environment.config();
         http = new PeerHttpClient(config, runtime.threads(), runtime.tls());
         redials = new FewThreads(environment.executor(), REDIAL_THREADS);
-        headers = new RequestHeaders(environment, UUID.randomUUID());
+        headers = new RequestHeaders(environment, instance);
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
         streams = new PeerStreams(environment, this);
         runtime.tls().ifPresent(files -> files.watch(now -> renewStreams(files.files())));
@@ -133,6 +138,7 @@ public class PeerManager implements RaftTransport {
     private void renewStreams(PeerTls tls) {
         // Each of two streams has a quarter of the whole time for its pause.
         Duration within = tls.renewalStep().multipliedBy(2);
+        peers.all().forEach(PeerConnections::closeUntrusted);
         peers.all().forEach(each -> each.renewStream(within));
     }
 
@@ -305,9 +311,12 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public synchronized void updatePeer(MemberId id, List<URI> urls) {
-        peer(id).urls().update(urls);
+    public void updatePeer(MemberId id, List<URI> urls) {
+        synchronized (this) {
+            peer(id).urls().update(urls);
+        }
         LOG.info("peer {} is now at {}", id, urls);
+        Optional.ofNullable(connections(id)).ifPresent(PeerConnections::closeUntrusted);
     }
 
     @Override
@@ -393,6 +402,19 @@ public class PeerManager implements RaftTransport {
         return streams;
     }
 
+    /**
+     * The threads for which all peers wait, by a description: the scheduler, the pool and each selector. For a health check: if
+     * one of them does not run a task within seconds, something blocks it, such as a callback or the log.
+     */
+    public Map<String, Executor> threads() {
+        Map<String, Executor> threads = new LinkedHashMap<>();
+        threads.put("scheduler", task -> environment.scheduler().schedule(task, 0));
+        threads.put("thread pool", environment.executor());
+        threads.put("drainers", task -> environment.drainers().execute(StreamType.MESSAGE, task));
+        threads.putAll(Selectors.of("client", http.jetty()));
+        return threads;
+    }
+
     /** The peers, for the servlets that accept their streams and posts. */
     public PeerRegistry registry() {
         return registry;
@@ -433,6 +455,11 @@ public class PeerManager implements RaftTransport {
         @Override
         public boolean isRunning() {
             return PeerManager.this.isRunning();
+        }
+
+        @Override
+        public UUID instance() {
+            return instance;
         }
     }
 

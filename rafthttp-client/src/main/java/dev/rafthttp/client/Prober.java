@@ -2,8 +2,10 @@ package dev.rafthttp.client;
 
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.Protocol;
+import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
+import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.Backoff;
 import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.net.URI;
@@ -14,11 +16,14 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,15 +43,24 @@ final class Prober {
     /** A larger difference is logged, as in etcd, because leases and logs begin to look wrong. */
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofSeconds(1);
 
+    /** A difference that stays is logged again after this time. */
+    private static final long CLOCK_LOG_NANOS = TimeUnit.MINUTES.toNanos(10);
+
     private final PeerEnvironment environment;
     private final HttpClient http;
     private final Peer peer;
+    private final BooleanSupplier isMisdirected;
+
     private boolean lastHealthy = true;
+    private boolean hasLoggedClock;
+    private long loggedNanos;
     private volatile boolean underWay;
     private volatile Cancellable probes = Cancellable.NONE;
     private volatile boolean closed;
 
-    Prober(PeerEnvironment environment, HttpClient http, Peer peer) {
+    /** @param isMisdirected whether the dials of streams show that the URL leads to another server than the peer */
+    Prober(PeerEnvironment environment, HttpClient http, Peer peer, BooleanSupplier isMisdirected) {
+        this.isMisdirected = isMisdirected;
         this.environment = environment;
         this.http = http;
         this.peer = peer;
@@ -89,13 +103,28 @@ final class Prober {
                 .path(Protocol.PROBING_PATH)
                 .timeout(interval, TimeUnit.NANOSECONDS)
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
+                    private boolean isPeer;
+
+                    @Override
+                    public void onHeaders(Response response) {
+                        isPeer = isFromPeer(response);
+                        if (!isPeer) {
+                            AnyHostClient.closeAfter(response);
+                        }
+                        super.onHeaders(response);
+                    }
+
                     @Override
                     public void onComplete(Result result) {
                         long roundTrip = Math.max(1, environment.scheduler().nanoTime() - start);
-                        boolean healthy =
-                                result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200;
                         try {
-                            probed(url, healthy, roundTrip, healthy ? getContentAsString(StandardCharsets.UTF_8) : "");
+                            Optional<Instant> theirs = isPeer && result.isSucceeded()
+                                    ? timeIn(getContentAsString(StandardCharsets.UTF_8))
+                                    : Optional.empty();
+                            if (theirs.isPresent()) {
+                                peer.provedBy(result.getResponse().getHeaders().get(Protocol.INSTANCE_DIGEST));
+                            }
+                            probed(url, roundTrip, theirs);
                         } finally {
                             underWay = false;
                         }
@@ -103,10 +132,25 @@ final class Prober {
                 });
     }
 
-    private void probed(URI url, boolean healthy, long roundTripNanos, String body) {
+    /** WIRE: our transports name their cluster and member. etcd names neither, so only the dials tell who it is. */
+    private boolean isFromPeer(Response response) {
+        if (response.getStatus() != HttpStatus.OK_200) {
+            return false;
+        }
+        HttpFields headers = response.getHeaders();
+        String member = headers.get(Protocol.SERVER_FROM);
+        return member == null
+                ? !isMisdirected.getAsBoolean()
+                : member.equals(peer.id().toString())
+                        && Refusal.isFromMember(environment.config().clusterId(), headers::get);
+    }
+
+    /** @param theirs the peer's time; empty if the peer did not answer */
+    private void probed(URI url, long roundTripNanos, Optional<Instant> theirs) {
         if (closed) {
             return;
         }
+        boolean healthy = theirs.isPresent();
         if (healthy != lastHealthy) {
             lastHealthy = healthy;
             LOG.info("peer {} at {} {} probes", peer.id(), url, healthy ? "answers" : "does not answer");
@@ -115,18 +159,34 @@ final class Prober {
             peer.probed(new ProbeStatus(false, 0, 0));
             return;
         }
+        Duration difference = clockDifference(theirs.orElseThrow(), roundTripNanos);
+        logIfNews(difference);
         // A long of nanoseconds holds 292 years. TimeUnit converts a larger difference, such as to Go's zero time, to
         // the largest long.
-        Instant expected = environment.scheduler().now().minusNanos(roundTripNanos / 2);
-        Duration difference =
-                timeIn(body).map(theirs -> Duration.between(expected, theirs)).orElse(Duration.ZERO);
-        if (difference.abs().compareTo(MAX_CLOCK_DIFFERENCE) > 0) {
+        peer.probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
+    }
+
+    /** The least difference that explains the peer's time, which it may have read at any moment of the round trip. */
+    private Duration clockDifference(Instant theirs, long roundTripNanos) {
+        Instant received = environment.scheduler().now();
+        Instant sent = received.minusNanos(roundTripNanos);
+        if (theirs.isAfter(received)) {
+            return Duration.between(received, theirs);
+        }
+        return theirs.isBefore(sent) ? Duration.between(sent, theirs) : Duration.ZERO;
+    }
+
+    private void logIfNews(Duration difference) {
+        long now = environment.scheduler().nanoTime();
+        if (difference.abs().compareTo(MAX_CLOCK_DIFFERENCE) > 0
+                && (!hasLoggedClock || now - loggedNanos >= CLOCK_LOG_NANOS)) {
+            hasLoggedClock = true;
+            loggedNanos = now;
             LOG.warn(
                     "the clock of peer {} differs from ours by {} ms",
                     peer.id(),
                     TimeUnit.MILLISECONDS.convert(difference));
         }
-        peer.probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
     }
 
     private Optional<Instant> timeIn(String body) {

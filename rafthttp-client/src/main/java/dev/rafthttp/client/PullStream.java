@@ -2,6 +2,7 @@ package dev.rafthttp.client;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.error.CorruptFrameException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.IncompatibleVersionException;
@@ -11,7 +12,9 @@ import dev.rafthttp.error.Reopening;
 import dev.rafthttp.inbound.InboundStream;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.jetty.ContentReader;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.peer.ClusterCheck;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.runtime.Failures;
@@ -26,6 +29,7 @@ import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +61,9 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private volatile @Nullable ContentReader reader;
     private Content.@Nullable Source reply;
 
+    /** Belongs to the thread that reads. */
+    private long bytesUntilRenewal;
+
     /** Whether the peer has answered that it writes the stream. */
     private volatile boolean granted;
 
@@ -81,6 +88,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         this.url = peer.urls().pick();
         this.listener = listener;
         this.turn = turn;
+        this.bytesUntilRenewal = HttpScheme.HTTPS.is(url.getScheme()) ? KeyLimit.BYTES / 4 : Long.MAX_VALUE;
         request = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.pullPath(type, environment.config().memberId()))
@@ -90,6 +98,11 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(this::answered)
                 .onResponseContentSource(this::read));
+    }
+
+    @Override
+    public URI url() {
+        return url;
     }
 
     @Override
@@ -106,7 +119,14 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     }
 
     private void answered(Response response) {
+        // After a refusal the name must be looked up again. After a stream, its bytes count towards the key limit.
+        AnyHostClient.closeAfter(response);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
+            return;
+        }
+        ClusterId cluster = environment.config().clusterId();
+        if (!RefusedAnswer.isSuccess(cluster, response, HttpStatus.OK_200)) {
+            close(RefusedAnswer.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
         try {
@@ -154,7 +174,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         String text = reply.get(Protocol.SERVER_VERSION);
         ServerVersion theirs;
         try {
-            theirs = text == null || text.isEmpty() ? ServerVersion.UNANNOUNCED : ServerVersion.parse(text);
+            theirs = ClusterCheck.version(text);
         } catch (IllegalArgumentException e) {
             throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " answers with version \""
                     + text + "\", which is not major.minor.patch");
@@ -186,10 +206,22 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             return true;
         }
         try {
-            return receiver.receive(arrived);
+            int before = arrived.remaining();
+            boolean goesOn = receiver.receive(arrived);
+            count(before - arrived.remaining());
+            return goesOn;
         } catch (RuntimeException | Error e) {
             closeBy(e);
             throw e;
+        }
+    }
+
+    private void count(int bytes) {
+        bytesUntilRenewal -= bytes;
+        if (bytesUntilRenewal <= 0) {
+            // If this renewal fails, there are several more tries.
+            bytesUntilRenewal = KeyLimit.BYTES / 16;
+            listener.nearKeyLimit();
         }
     }
 
@@ -252,7 +284,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                     url,
                     cause instanceof RaftTransportException ours
                             ? ours
-                            : RefusedAnswer.ofStream(peer.id(), url, result, refusal));
+                            : RefusedAnswer.ofStream(
+                                    environment.config().clusterId(), peer.id(), url, result, refusal));
             return;
         }
         Throwable end = cause == null ? endOf(result) : cause;

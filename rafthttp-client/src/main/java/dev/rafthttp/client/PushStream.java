@@ -4,6 +4,7 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.outbound.OutboundStream;
 import dev.rafthttp.peer.Peer;
@@ -46,6 +47,9 @@ final class PushStream implements DialledStream {
     private final AbortableRequest request;
     private volatile @Nullable OutboundStream attached;
 
+    /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
+    private @Nullable AcknowledgementReader acknowledgements;
+
     PushStream(
             HttpClient http,
             RequestHeaders headers,
@@ -59,7 +63,7 @@ final class PushStream implements DialledStream {
         this.url = peer.urls().pick();
         this.listener = listener;
         String path = type == StreamType.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
-        AcknowledgementReader acknowledgements = new AcknowledgementReader(this::acknowledged);
+
         Request post = http.newRequest(url);
         body = new DirectBody(post, this::close);
         request = new AbortableRequest(post.tag(peer.id())
@@ -67,19 +71,25 @@ final class PushStream implements DialledStream {
                 .path(path)
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
+                        .put(Protocol.EXTENSIONS, Protocol.FULL_ACKS)
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
                 // Missing acknowledgements end a silent stream, not a timeout of the connection.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(body)
                 .onResponseHeaders(this::answered)
                 .onResponseContent((response, content) -> {
-                    if (response.getStatus() == HttpStatus.OK_200) {
+                    if (acknowledgements != null) {
                         acknowledgements.read(content);
                     } else {
                         refusal.add(content);
                     }
                 })
                 .onResponseSuccess(this::answerEnded));
+    }
+
+    @Override
+    public URI url() {
+        return url;
     }
 
     @Override
@@ -96,15 +106,25 @@ final class PushStream implements DialledStream {
     }
 
     private void answered(Response response) {
-        if (response.getStatus() == HttpStatus.OK_200 && closeCause.get() == null) {
-            noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
-            attached = peer.attach(type, body, true);
-            Throwable cause = closeCause.get();
-            if (cause == null) {
-                listener.opened();
-            } else {
-                close(cause);
-            }
+        RefusedAnswer.closeUnlessSuccess(environment.config().clusterId(), response, HttpStatus.OK_200);
+        if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
+            return;
+        }
+        ClusterId cluster = environment.config().clusterId();
+        if (!RefusedAnswer.isSuccess(cluster, response, HttpStatus.OK_200)) {
+            close(RefusedAnswer.ofStream(cluster, peer.id(), url, response, ""));
+            return;
+        }
+        noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
+        OutboundStream stream = peer.attach(type, body, true);
+        attached = stream;
+        acknowledgements = new AcknowledgementReader(
+                response.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS), stream::acknowledged);
+        Throwable cause = closeCause.get();
+        if (cause == null) {
+            listener.opened();
+        } else {
+            close(cause);
         }
     }
 
@@ -115,13 +135,6 @@ final class PushStream implements DialledStream {
             }
         } catch (IllegalArgumentException malformed) {
             LOG.debug("peer {} at {} accepts a stream with a malformed version", peer.id(), url, malformed);
-        }
-    }
-
-    private void acknowledged(long total) {
-        OutboundStream stream = attached;
-        if (stream != null) {
-            stream.acknowledged(total);
         }
     }
 
@@ -139,7 +152,7 @@ final class PushStream implements DialledStream {
         }
         // If the peer has answered 100 Continue before, the exchange waits for the rest of our
         // body, which does not come.
-        close(RefusedAnswer.ofStream(peer.id(), url, response, refusal.toString()));
+        close(RefusedAnswer.ofStream(environment.config().clusterId(), peer.id(), url, response, refusal.toString()));
     }
 
     private void ended(Result result) {
@@ -161,7 +174,7 @@ final class PushStream implements DialledStream {
                 url,
                 closeCause.get() instanceof RaftTransportException ours
                         ? ours
-                        : RefusedAnswer.ofStream(peer.id(), url, result, refusal));
+                        : RefusedAnswer.ofStream(environment.config().clusterId(), peer.id(), url, result, refusal));
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.rafthttp.client;
 
 import dev.rafthttp.Protocol;
+import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.coupling.RefusingAnswer;
 import dev.rafthttp.error.ClusterMismatchException;
 import dev.rafthttp.error.FrameTooLargeException;
@@ -8,6 +9,7 @@ import dev.rafthttp.error.IncompatibleVersionException;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.error.RemovedMemberException;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.peer.Refusal.Asked;
@@ -23,6 +25,7 @@ import java.util.stream.Collectors;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 
@@ -43,13 +46,14 @@ final class RefusedAnswer {
     private RefusedAnswer() {}
 
     /**
+     * @param ours this member's cluster
      * @param body the text of the response, possibly empty
-     * @param clusterId the peer's {@code X-Etcd-Cluster-ID}, or empty
      */
-    static RaftTransportException of(Asked asked, MemberId peer, URI url, int status, String body, String clusterId) {
+    static RaftTransportException of(
+            Asked asked, ClusterId ours, MemberId peer, URI url, int status, HttpFields headers, String body) {
         String who = "peer " + peer + " at " + url;
         String text = body.strip();
-        return switch (Refusal.meaning(asked, status, text)) {
+        return switch (Refusal.meaning(asked, ours, headers::get, status, text)) {
             case REMOVED ->
                 new RemovedMemberException(
                         peer, who + " says that this member has been removed from the cluster (" + status + ")");
@@ -57,27 +61,41 @@ final class RefusedAnswer {
                 new IncompatibleVersionException(who + " does not work with this member's version");
             case OTHER_CLUSTER ->
                 new ClusterMismatchException(
-                        who + " belongs to another cluster" + (clusterId.isEmpty() ? "" : ", " + shortened(clusterId)));
+                        who + " belongs to another cluster, " + shortened(headers.get(Protocol.CLUSTER_ID)));
             case OTHER_MEMBER -> new ClusterMismatchException(who + " is another member than the one that was dialled");
             case OTHER_DIALECT ->
                 new IncompatibleVersionException(
                         who + " has this member configured with the other dialect, and does not take its streams");
             case TOO_LARGE -> new FrameTooLargeException(who + " does not take a message of this size (413)");
             case UNREACHABLE ->
-                new PeerUnreachableException(who + " answered " + status + " \"" + shortened(text) + "\"");
+                new PeerUnreachableException(who + " answered " + status + " \"" + shortened(text) + "\""
+                        + (Refusal.isFromMember(ours, headers::get) ? "" : " without the ID of cluster " + ours));
         };
     }
 
     /** @param body the text of the response, possibly empty */
-    static RaftTransportException ofPost(MemberId peer, URI url, Response response, String body) {
-        return of(Asked.POST, peer, url, response.getStatus(), body, cluster(response));
+    static RaftTransportException ofPost(ClusterId ours, MemberId peer, URI url, Response response, String body) {
+        return of(Asked.POST, ours, peer, url, response.getStatus(), response.getHeaders(), body);
     }
 
     /** @param body the text of the response, possibly empty */
-    static RaftTransportException ofStream(MemberId peer, URI url, Response response, String body) {
-        RaftTransportException refusal = of(Asked.STREAM, peer, url, response.getStatus(), body, cluster(response));
+    static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Response response, String body) {
+        RaftTransportException refusal =
+                of(Asked.STREAM, ours, peer, url, response.getStatus(), response.getHeaders(), body);
         refusal.initCause(new RefusingAnswer(response.getStatus(), headers(response), body));
         return refusal;
+    }
+
+    /** Whether a response has the status of a success, and comes from a member of our cluster. */
+    static boolean isSuccess(ClusterId ours, Response response, int success) {
+        return response.getStatus() == success && Refusal.isFromMember(ours, response.getHeaders()::get);
+    }
+
+    /** Keeps the connection of a response only if that is a success. Call when its headers have arrived. */
+    static void closeUnlessSuccess(ClusterId ours, Response response, int success) {
+        if (!isSuccess(ours, response, success)) {
+            AnyHostClient.closeAfter(response);
+        }
     }
 
     private static Map<String, List<String>> headers(Response response) {
@@ -89,16 +107,11 @@ final class RefusedAnswer {
                         Collectors.mapping(HttpField::getValue, Collectors.toList())));
     }
 
-    private static String cluster(Response response) {
-        String cluster = response.getHeaders().get(Protocol.CLUSTER_ID);
-        return cluster == null ? "" : cluster;
-    }
-
     /** Why a stream was not accepted, with or without a response. */
-    static RaftTransportException ofStream(MemberId peer, URI url, Result result, AnswerText body) {
+    static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Result result, AnswerText body) {
         Response response = result.getResponse();
         if (response != null && response.getStatus() != 0 && response.getStatus() != HttpStatus.OK_200) {
-            return ofStream(peer, url, response, body.toString());
+            return ofStream(ours, peer, url, response, body.toString());
         }
         Throwable failure = result.getFailure();
         return new PeerUnreachableException(

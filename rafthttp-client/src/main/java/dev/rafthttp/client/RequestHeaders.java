@@ -2,6 +2,7 @@ package dev.rafthttp.client;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.peer.PeerEnvironment;
 import java.net.URI;
 import java.util.UUID;
@@ -27,6 +28,11 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
         cluster = config.clusterId().toString();
         urls = config.peerUrls().stream().map(URI::toString).collect(Collectors.joining(","));
         this.instance = instance.toString();
+    }
+
+    /** The cluster that requests name, and that responses must name. */
+    ClusterId cluster() {
+        return environment.config().clusterId();
     }
 
     @Override

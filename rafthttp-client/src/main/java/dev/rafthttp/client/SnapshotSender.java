@@ -58,6 +58,7 @@ final class SnapshotSender {
         OutboundSnapshot snapshot;
         try {
             snapshot = new OutboundSnapshot(
+                    headers.cluster(),
                     peer.id(),
                     message,
                     database,
@@ -101,6 +102,15 @@ final class SnapshotSender {
             LOG.debug("the data of a snapshot that is not sent was not closed cleanly", e);
         }
         return CompletableFuture.failedStage(cause);
+    }
+
+    /** Ends the snapshots to URLs that are no longer the peer's. */
+    void endUnlisted() {
+        for (OutboundSnapshot snapshot : underWay) {
+            if (!peer.urls().urls().contains(snapshot.url())) {
+                snapshot.end(new PeerUnreachableException("peer " + peer.id() + " is no longer at " + snapshot.url()));
+            }
+        }
     }
 
     /** Ends the snapshots that are under way. Call after the peer was closed, so that no more begin. */

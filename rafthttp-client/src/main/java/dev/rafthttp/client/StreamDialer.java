@@ -4,13 +4,18 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.client.connector.ClientTls;
+import dev.rafthttp.client.connector.PeerAddresses;
+import dev.rafthttp.coupling.RefusingAnswer;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
+import dev.rafthttp.error.ClusterMismatchException;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.UrlHost;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
+import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.Backoff;
 import dev.rafthttp.runtime.Handover;
 import dev.rafthttp.runtime.LogLimiter;
@@ -18,6 +23,7 @@ import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -44,8 +50,8 @@ import org.slf4j.LoggerFactory;
  *
  * <h2>Renewal</h2>
  *
- * A stream is opened again if new connections to the peer begin with other certificates. Nothing is lost by that, and
- * no message overtakes another:
+ * A stream is opened again if new connections to the peer begin with other certificates, or if it nears the {@link
+ * KeyLimit}. Nothing is lost by that, and no message overtakes another:
  *
  * <ul>
  *   <li>In the push dialect this member first probes the peer over a new connection, in its own name. If the peer
@@ -105,6 +111,15 @@ final class StreamDialer implements DialledStream.Listener {
 
     /** With which the first dial began. */
     private volatile Optional<Object> firstCertificates = Optional.empty();
+
+    /** The names by which the peer's certificate was checked when the present stream was dialled. */
+    private volatile List<String> dialledNames = List.of();
+
+    /** Whether the last dial reached another server than the peer. */
+    private volatile boolean misdirected;
+
+    /** Whether the present stream must be renewed because of the {@link KeyLimit}. */
+    private volatile boolean nearKeyLimit;
 
     private final AtomicBoolean renewing = new AtomicBoolean();
 
@@ -201,11 +216,38 @@ final class StreamDialer implements DialledStream.Listener {
         DialledStream dialled = peer.dialect() == Dialect.PUSH
                 ? new PushStream(http, headers, environment, peer, type, this)
                 : new PullStream(http, headers, environment, peer, type, this, AT_ONCE);
+        dialledNames = namesAt(dialled.url());
         stream.set(dialled);
         open(dialled);
         if (closed) {
             close();
         }
+        // The peer may have moved since the URL was picked.
+        closeIfMoved();
+    }
+
+    private List<String> namesAt(URI url) {
+        return environment
+                .config()
+                .tls()
+                .map(tls -> tls.binding().namesOf(peer.id(), List.of(url)))
+                .orElse(List.of());
+    }
+
+    /** Closes the stream if it was dialled at a URL, or checked by a name, that is no longer the peer's. */
+    void closeIfMoved() {
+        DialledStream present = stream.get();
+        if (present != null
+                && !(peer.urls().urls().contains(present.url())
+                        && namesAt(present.url()).equals(dialledNames))) {
+            present.close(
+                    new PeerUnreachableException("the server at " + present.url() + " is no longer peer " + peer.id()));
+        }
+    }
+
+    /** Whether the last dial reached another server than the peer. */
+    boolean isMisdirected() {
+        return misdirected;
     }
 
     private void open(DialledStream dialled) {
@@ -217,6 +259,8 @@ final class StreamDialer implements DialledStream.Listener {
     @Override
     public void opened() {
         renewing.set(false);
+        misdirected = false;
+        nearKeyLimit = false;
         Optional<Object> before = acceptedCertificates;
         acceptedCertificates = certificates;
         if (before.isPresent() && !before.equals(certificates)) {
@@ -243,6 +287,12 @@ final class StreamDialer implements DialledStream.Listener {
     }
 
     @Override
+    public void nearKeyLimit() {
+        nearKeyLimit = true;
+        renewIfOutdated(Duration.ZERO);
+    }
+
+    @Override
     public boolean hasSuccessor() {
         return successor.get() != null;
     }
@@ -253,6 +303,9 @@ final class StreamDialer implements DialledStream.Listener {
             return;
         }
         renewing.set(false);
+        misdirected = cause instanceof ClusterMismatchException
+                || (cause.getCause() instanceof RefusingAnswer response
+                        && !Refusal.isFromMember(headers.cluster(), response::header));
         long took = environment.scheduler().nanoTime() - dialledAtNanos;
         patience = took < environment.config().dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
         try {
@@ -263,9 +316,20 @@ final class StreamDialer implements DialledStream.Listener {
             peer.dialFailed(type, url, cause);
         } finally {
             // The lane is dialled again, even if a report throws.
-            long refused = environment.config().refusedRedial().toNanos();
-            idle(cause.isPermanent() ? refused + Backoff.jitter(refused, environment.random()) : backoff.nextNanos());
+            idle(pauseNanosAfter(url, cause));
         }
+    }
+
+    private long pauseNanosAfter(URI url, RaftTransportException cause) {
+        if (!cause.isPermanent()) {
+            return backoff.nextNanos();
+        }
+        if (misdirected && !PeerAddresses.isLiteral(UrlHost.of(url).name())) {
+            // The name may lead to the peer at any moment.
+            return environment.config().redialMax().toNanos();
+        }
+        long refused = environment.config().refusedRedial().toNanos();
+        return refused + Backoff.jitter(refused, environment.random());
     }
 
     /**
@@ -348,7 +412,7 @@ final class StreamDialer implements DialledStream.Listener {
 
     private boolean isOutdated() {
         Optional<Object> now = certificatesNow();
-        return isOpen() && now.isPresent() && !now.equals(certificates);
+        return isOpen() && (nearKeyLimit || (now.isPresent() && !now.equals(certificates)));
     }
 
     private boolean isOpen() {
@@ -381,7 +445,7 @@ final class StreamDialer implements DialledStream.Listener {
                         successor.set(() -> idle(0));
                         present.finish();
                     } else {
-                        notRenewed(RefusedAnswer.ofStream(peer.id(), url, result, refusal));
+                        notRenewed(RefusedAnswer.ofStream(headers.cluster(), peer.id(), url, result, refusal));
                     }
                 });
     }
@@ -405,6 +469,7 @@ final class StreamDialer implements DialledStream.Listener {
         private final Runnable takeOver = this::takeOver;
         private final Optional<Object> dialledWith = certificatesNow();
         private final PullStream next = new PullStream(http, headers, environment, peer, type, this, turn);
+        private final List<String> names = namesAt(next.url());
 
         void dial(@Nullable DialledStream present) {
             if (!successor.compareAndSet(null, takeOver)) {
@@ -420,8 +485,10 @@ final class StreamDialer implements DialledStream.Listener {
         }
 
         private void takeOver() {
+            dialledNames = names;
             stream.set(next);
             certificates = dialledWith;
+            closeIfMoved();
             if (closed) {
                 close();
             }
@@ -436,6 +503,11 @@ final class StreamDialer implements DialledStream.Listener {
         @Override
         public void lost() {
             StreamDialer.this.lost();
+        }
+
+        @Override
+        public void nearKeyLimit() {
+            StreamDialer.this.nearKeyLimit();
         }
 
         @Override

@@ -2,16 +2,18 @@ package dev.rafthttp.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.outbound.Acknowledgement;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class AcknowledgementReaderTest {
     private static final List<Long> NUMBERS = List.of(0L, 1L, 0x0102_0304_0506_0708L, 0xFFFF_FFFF_FFFF_FFFFL);
 
     private final List<Long> read = new ArrayList<>();
-    private final AcknowledgementReader reader = new AcknowledgementReader(read::add);
+    private final AcknowledgementReader reader = new AcknowledgementReader(false, ack -> read.add(ack.delivered()));
 
     @Test
     void shouldReadEveryNumberWhenCutAtAnyByte() {
@@ -41,6 +43,22 @@ class AcknowledgementReaderTest {
         reader.read(in);
 
         assertThat(in.hasRemaining()).isFalse();
+    }
+
+    @Test
+    void shouldReadThreeNumbersAtATimeWhenAcknowledgementsAreFull() {
+        ByteBuffer bytes = ByteBuffer.allocate(6 * Long.BYTES);
+        LongStream.of(1, 2, 3, 4, 5, -1).forEach(bytes::putLong);
+        for (int cut = 0; cut <= bytes.capacity(); cut++) {
+            List<Acknowledgement> acks = new ArrayList<>();
+            AcknowledgementReader full = new AcknowledgementReader(true, acks::add);
+
+            full.read(bytes.slice(0, cut));
+            assertThat(acks).hasSize(cut / (3 * Long.BYTES));
+            full.read(bytes.slice(cut, bytes.capacity() - cut));
+
+            assertThat(acks).containsExactly(new Acknowledgement(1, 2, 3), new Acknowledgement(4, 5, -1));
+        }
     }
 
     private static byte[] bytes() {

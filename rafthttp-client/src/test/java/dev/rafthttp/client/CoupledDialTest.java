@@ -179,7 +179,8 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOfTheRefusalOnceAndDialNoMoreWhenItIsRefused() {
-        answerMessageStream("HTTP/1.1 412 Precondition Failed\r\nContent-Length: 20\r\n\r\ncluster ID mismatch\n");
+        answerMessageStream(
+                "HTTP/1.1 412 Precondition Failed\r\nX-Etcd-Cluster-ID: dead\r\nContent-Length: 20\r\n\r\ncluster ID mismatch\n");
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");
@@ -190,7 +191,8 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOfTheRemovalWhenThePeerSaysSo() {
-        answerMessageStream("HTTP/1.1 410 Gone\r\nContent-Length: 15\r\n\r\nremoved member\n");
+        answerMessageStream(
+                "HTTP/1.1 410 Gone\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nContent-Length: 15\r\n\r\nremoved member\n");
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");

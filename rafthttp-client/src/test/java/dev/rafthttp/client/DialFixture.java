@@ -39,8 +39,10 @@ abstract class DialFixture {
     /** A refusal in the words and headers of etcd 3.4.23, whose bodies end with a newline. */
     static String refusal(String status, String body) {
         String line = body.isEmpty() ? "" : body + "\n";
+        String cluster = body.equals("cluster ID mismatch") ? "dead" : "c1";
         return "HTTP/1.1 " + status + "\r\nContent-Type: text/plain; charset=utf-8\r\n"
-                + "X-Content-Type-Options: nosniff\r\nX-Etcd-Cluster-Id: dead\r\nX-Server-Version: 3.4.23\r\n"
+                + "X-Content-Type-Options: nosniff\r\nX-Etcd-Cluster-Id: " + cluster
+                + "\r\nX-Server-Version: 3.4.23\r\n"
                 + "Content-Length: " + line.length() + "\r\n\r\n" + line;
     }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that go by {@code POST /raft}, to a peer that refuses streams. */
 class HttpPosterTest {
-    private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\n\r\n";
+    private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
@@ -161,7 +161,8 @@ class HttpPosterTest {
     void shouldCountRefusedWhenThePeerDoesNotReadTheWholeBody() {
         Semaphore mayEnd = new Semaphore(0);
         peer.on(POST, (head, in, out) -> {
-            out.write(RequestHead.ascii("HTTP/1.1 413 Payload Too Large\r\nContent-Length: 0\r\n\r\n"));
+            out.write(RequestHead.ascii(
+                    "HTTP/1.1 413 Payload Too Large\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n"));
             mayEnd.acquireUninterruptibly();
             throw new SocketException("enough");
         });

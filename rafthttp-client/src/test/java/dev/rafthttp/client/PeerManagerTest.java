@@ -19,12 +19,14 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.PeerMetrics;
 import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -33,13 +35,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class PeerManagerTest {
-    private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\n\r\n";
+    private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
     private static final MemberId OTHER = MemberId.parse("d3");
 
     private final Reports reports = new Reports();
@@ -550,5 +555,34 @@ class PeerManagerTest {
                 .extracting(Thread::getName)
                 .noneMatch(name -> name.startsWith("rafthttp-") || name.startsWith("HttpClient")));
         await().until(() -> peer.open() == 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldCloseStreamsAndSnapshotsOnlyWhenTheirUrlIsNoLongerListed(Dialect dialect) throws Exception {
+        peer.acceptStreams().writeStreams(LOCAL.toString());
+        peer.on(ScriptedPeer.SNAPSHOT, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        configure(Transports.pullConfig().peerDialect(dialect));
+        manager.addPeer(REMOTE, List.of(peer.url()));
+        manager.start();
+        CompletionStage<Void> snapshot = manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[10]), 10);
+        String stream = dialect == Dialect.PUSH ? ScriptedPeer.STREAM_MESSAGE : ScriptedPeer.PULL_MESSAGE;
+        await().until(() -> !peer.heads(stream).isEmpty()
+                && !peer.heads(ScriptedPeer.SNAPSHOT).isEmpty());
+
+        manager.updatePeer(REMOTE, List.of(NOWHERE, peer.url()));
+
+        await().during(Duration.ofMillis(200))
+                .until(() -> peer.heads(stream).size() == 1
+                        && !snapshot.toCompletableFuture().isDone());
+
+        manager.updatePeer(REMOTE, List.of(NOWHERE));
+
+        // Unused connections may stay in the pool.
+        await().until(() -> peer.serving() == 0);
+        assertThat(snapshot)
+                .failsWithin(Duration.ofSeconds(30))
+                .withThrowableThat()
+                .withMessageContaining("is no longer at " + peer.url());
     }
 }

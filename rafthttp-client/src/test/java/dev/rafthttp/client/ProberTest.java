@@ -8,6 +8,11 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.fixture.Surroundings;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.peer.Peer;
+import dev.rafthttp.peer.PeerEnvironment;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.SocketException;
@@ -15,9 +20,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.eclipse.jetty.client.HttpClient;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProberTest extends DialFixture {
@@ -69,6 +77,8 @@ class ProberTest extends DialFixture {
                 .isCloseTo(Duration.ofHours(1), Duration.ofMinutes(1));
         await().untilAsserted(() -> assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line).startsWith("the clock of peer b2 differs from ours by 3")));
+        awaitMoreProbes(3);
+        assertThat(log.warnings()).hasSize(1);
     }
 
     @Test
@@ -88,17 +98,19 @@ class ProberTest extends DialFixture {
             strings = {
                 "",
                 "garbage",
+                "<html>It works!</html>",
                 "{\"OK\":true}",
                 "{\"OK\":true,\"Now\":\"\"}",
                 "{\"OK\":true,\"Now\":\"yesterday\"}",
                 "{\"OK\":true,\"Now\":",
             })
-    void shouldCountAsHealthyWithUnknownClockWhenTheTimeCannotBeRead(String body) {
+    void shouldCountAsUnhealthyWhenTheTimeCannotBeRead(String body) {
         respond(body);
         start();
 
-        assertThat(awaitHealthyProbe().clockDifferenceNanos()).isZero();
-        awaitMoreProbes(2);
+        awaitMoreProbes(3);
+
+        assertThat(awaitProbe().healthy()).isFalse();
     }
 
     @ParameterizedTest
@@ -148,7 +160,7 @@ class ProberTest extends DialFixture {
         peer.respond(PROBE, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
         start();
         awaitMoreProbes(3);
-        respond("{\"OK\":true}");
+        peer.on(PROBE, (head, in, out) -> out.write(now("")));
         awaitHealthyProbe();
         awaitMoreProbes(2);
 
@@ -164,7 +176,7 @@ class ProberTest extends DialFixture {
 
     @Test
     void shouldProbeNoMoreWhenThePeerIsRemoved() {
-        respond("{\"OK\":true}");
+        peer.on(PROBE, (head, in, out) -> out.write(now("")));
         start();
         awaitMoreProbes(1);
 
@@ -172,5 +184,80 @@ class ProberTest extends DialFixture {
 
         int probes = peer.heads(PROBE).size();
         await().during(Duration.ofMillis(600)).until(() -> peer.heads(PROBE).size() <= probes + 1);
+    }
+
+    /** A response with the present time, and these lines among its headers. */
+    private static byte[] now(String headers) {
+        String response = ok("application/json", "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
+        return RequestHead.ascii(response.replace("Content-Type", headers + "Content-Type"));
+    }
+
+    private void respondAs(String member, String cluster) {
+        String headers = "X-Server-From: " + member + "\r\nX-Etcd-Cluster-ID: " + cluster + "\r\n";
+        peer.on(PROBE, (head, in, out) -> out.write(now(headers)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"c3, c1", "b2, dead"})
+    void shouldCountAsUnhealthyWhenAnotherMemberResponds(String member, String cluster) {
+        respondAs(member, cluster);
+        start();
+
+        awaitMoreProbes(3);
+        assertThat(awaitProbe().healthy()).isFalse();
+
+        respondAs("b2", "c1");
+        awaitHealthyProbe();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster ID mismatch", "to field mismatch"})
+    void shouldNotCountAnAnonymousResponseWhenDialsReachAnotherServer(String words) {
+        for (String request : List.of(ScriptedPeer.STREAM_MSGAPP, ScriptedPeer.STREAM_MESSAGE)) {
+            peer.respond(request, refusal("412 Precondition Failed", words));
+        }
+        start();
+        await().until(() -> peer.heads(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
+        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+
+        awaitMoreProbes(3);
+        assertThat(awaitProbe().healthy()).isFalse();
+
+        peer.acceptStreams();
+        awaitHealthyProbe();
+    }
+
+    @Test
+    void shouldNotWarnOfTheClockWhenTheProbeIsSlow() throws Exception {
+        Surroundings around = new Surroundings();
+        PeerEnvironment environment =
+                around.environment(builder -> builder.probeInterval(Duration.ofMinutes(1)), Runnable::run);
+        Peer probed = new Peer(
+                environment, Transports.REMOTE, List.of(peer.url()), Dialect.PUSH, false, new ScriptedPoster());
+        CompletableFuture<Instant> theirs = new CompletableFuture<>();
+        peer.on(
+                PROBE,
+                (head, in, out) -> out.write(
+                        RequestHead.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs.join() + "\"}"))));
+        HttpClient http = new HttpClient();
+        http.start();
+        try {
+            new Prober(environment, http, probed, () -> false).start();
+            around.scheduler.advance(Duration.ofMinutes(1));
+            await().until(() -> !peer.heads(PROBE).isEmpty());
+
+            // The request was delayed, and the response was not.
+            around.scheduler.advance(Duration.ofSeconds(10));
+            theirs.complete(around.scheduler.now());
+
+            ProbeStatus probe = await().until(() -> probed.status().probe(), Optional::isPresent)
+                    .orElseThrow();
+            assertThat(probe.roundTripNanos())
+                    .isGreaterThanOrEqualTo(Duration.ofSeconds(10).toNanos());
+            assertThat(probe.clockDifferenceNanos()).isZero();
+            assertThat(log.warnings()).isEmpty();
+        } finally {
+            http.stop();
+        }
     }
 }

@@ -108,7 +108,13 @@ class PullRefusalTest extends DialFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SSH-2.0-OpenSSH_9.2\r\n\r\n", "\r\n", "HTTP/9.9 200 OK\r\n\r\n", "HTTP/1.1 two\r\n\r\n"})
+    @ValueSource(
+            strings = {
+                "SSH-2.0-OpenSSH_9.2\r\n\r\n",
+                "\r\n",
+                "HTTP/9.9 200 OK\r\nX-Etcd-Cluster-ID: c1\r\n\r\n",
+                "HTTP/1.1 two\r\n\r\n"
+            })
     void shouldDialAgainWhenTheResponseIsNoHttp(String garbage) {
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             peer.on(request, (head, in, out) -> {
@@ -134,7 +140,8 @@ class PullRefusalTest extends DialFixture {
         AtomicInteger hungUp = new AtomicInteger();
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
             peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (head, in, out) -> {
-                out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\n" + field + "Transfer-Encoding: chunked\r\n\r\n"));
+                out.write(RequestHead.ascii(
+                        "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\n" + field + "Transfer-Encoding: chunked\r\n\r\n"));
                 // That none of it reaches Raft, Reports sees to.
                 new ScriptedResponse(in, out)
                         .send(ScriptedResponse.frames(lane, List.of(Transports.fromPeer(heartbeat(1)))));
@@ -151,11 +158,12 @@ class PullRefusalTest extends DialFixture {
                 .allSatisfy(line -> assertThat(line).contains("peer b2 at " + peer.url() + " " + logged));
     }
 
-    @Test
-    void shouldReadWhenTheVersionOfTheResponseIsNewer() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"4.1.0-alpha.0", "v3.8.0"})
+    void shouldReadWhenTheVersionOfTheResponseIsNewer(String version) throws IOException {
         peer.on(PULL_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(
-                    "HTTP/1.1 200 OK\r\nX-Server-Version: 4.1.0-alpha.0\r\nTransfer-Encoding: chunked\r\n\r\n"));
+            out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: " + version
+                    + "\r\nTransfer-Encoding: chunked\r\n\r\n"));
             in.transferTo(OutputStream.nullOutputStream());
         });
         start(impatient(), peer.url());
@@ -205,7 +213,7 @@ class PullRefusalTest extends DialFixture {
     @Test
     void shouldPostWhenThePeerDoesNotAskForOurMessages() {
         peer.writeStreams(LOCAL.toString());
-        peer.respond(POST, "HTTP/1.1 204 No Content\r\n\r\n");
+        peer.respond(POST, "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n");
         start(pullConfig(), peer.url());
         peer.awaitResponse(Lane.MESSAGE);
 

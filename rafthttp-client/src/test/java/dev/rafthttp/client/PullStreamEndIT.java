@@ -132,7 +132,7 @@ class PullStreamEndIT {
     }
 
     @Test
-    void shouldDialAgainAndKeepTheConnectionWhenThePeerEndsItsResponse() throws IOException {
+    void shouldDialAgainOnANewConnectionWhenThePeerEndsItsResponse() throws IOException {
         start(pullConfig());
         ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
         peer.awaitResponse(Lane.MSGAPP);
@@ -142,10 +142,8 @@ class PullStreamEndIT {
 
         peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
         await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)))));
-        // Which of them carries the next stream, or whether it is a new one, is for Jetty's pool to say.
-        assertThat(peer.open())
-                .as("connections that are open, of all there ever were")
-                .isEqualTo(peer.accepted());
+        // The bytes of the ended stream would count towards the next one's key limit.
+        await("only the ended stream's connection is closed").until(() -> peer.open() == peer.accepted() - 1);
         assertThat(log.warnings()).isEmpty();
     }
 

@@ -15,6 +15,7 @@ import dev.rafthttp.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -61,6 +62,7 @@ class PushStreamTest {
                                     "Transfer-Encoding: chunked",
                                     "Content-Type: application/octet-stream",
                                     "Expect: 100-continue",
+                                    "X-Rafthttp-Extensions: full-acks",
                                     "X-Server-From: a1",
                                     "X-Server-Version: 3.6.0",
                                     "X-Min-Cluster-Version: 3.0.0",
@@ -156,7 +158,8 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldCountDeliveredAndMeasureRoundTripsWhenThePeerAcknowledges() {
+    void shouldCountDeliveredAndMeasureRoundTripsWhenThePeerAgreesToFullAcks() {
+        peer.acceptStream(Lane.MESSAGE, true);
         start(config());
         peer.awaitStream(Lane.MSGAPP);
         peer.awaitStream(Lane.MESSAGE);
@@ -303,6 +306,30 @@ class PushStreamTest {
             assertThat(accounted).as("seed %d", seed).isEqualTo(sent.get());
         });
         awaitAttached();
+    }
+
+    @Test
+    void shouldMeasureNoRoundTripWhenThePeerDoesNotAgreeToFullAcks() {
+        start(config());
+        ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
+        await().until(() -> messages.linkHeartbeats() >= 2);
+
+        manager.send(heartbeat(1));
+
+        await().until(() -> lane(manager, Lane.MESSAGE).delivered() == 1);
+        assertThat(lane(manager, Lane.MESSAGE).roundTripP50Nanos()).isZero();
+    }
+
+    @Test
+    void shouldDialWhenTheSchemeIsInUpperCase() {
+        manager = Transports.started(
+                config().peerUrls(List.of(URI.create("HTTP://10.0.0.1:2380"))),
+                reports,
+                URI.create("HTTP://" + peer.url().getAuthority()));
+
+        awaitAttached();
+
+        assertThat(peer.heads(STREAM_MESSAGE).get(0).all("X-PeerURLs")).containsExactly("http://10.0.0.1:2380");
     }
 
     private void awaitAttached() {

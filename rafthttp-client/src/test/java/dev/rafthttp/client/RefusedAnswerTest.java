@@ -2,6 +2,7 @@ package dev.rafthttp.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Protocol;
 import dev.rafthttp.error.ClusterMismatchException;
 import dev.rafthttp.error.FrameTooLargeException;
 import dev.rafthttp.error.IncompatibleVersionException;
@@ -12,6 +13,7 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.Refusal.Asked;
 import java.net.URI;
 import java.util.List;
+import org.eclipse.jetty.http.HttpFields;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -66,7 +68,7 @@ class RefusedAnswerTest {
     @FieldSource("RESPONSES")
     void shouldReadAResponseAsItsCauseWhenItIsNoSuccess(
             Asked asked, int status, String body, Class<? extends RaftTransportException> cause, boolean permanent) {
-        RaftTransportException refusal = RefusedAnswer.of(asked, PEER, URL, status, body, "");
+        RaftTransportException refusal = ofMember(asked, status, body);
 
         assertThat(refusal).isExactlyInstanceOf(cause).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
         assertThat(refusal.isPermanent()).isEqualTo(permanent);
@@ -74,25 +76,25 @@ class RefusedAnswerTest {
 
     @Test
     void shouldTellTheStatusAndBodyWhenTheyStandForNoCauseOfTheirOwn() {
-        assertThat(RefusedAnswer.of(Asked.POST, PEER, URL, 404, "error sender not found\n", ""))
+        assertThat(ofMember(Asked.POST, 404, "error sender not found\n"))
                 .hasMessageEndingWith("answered 404 \"error sender not found\"");
     }
 
     @Test
     void shouldTellTheOtherClusterWhenItsIdCameWithTheRefusal() {
-        assertThat(RefusedAnswer.of(Asked.POST, PEER, URL, 412, "cluster ID mismatch\n", "dead"))
+        assertThat(of(Asked.POST, 412, "cluster ID mismatch\n", headers("dead")))
                 .hasMessageEndingWith("belongs to another cluster, dead");
     }
 
     @Test
     void shouldTellTheStatusAndBodyWhenAProxyForbids() {
-        assertThat(RefusedAnswer.of(Asked.STREAM, PEER, URL, 403, "RBAC: access denied", ""))
+        assertThat(ofMember(Asked.STREAM, 403, "RBAC: access denied"))
                 .hasMessage("peer b2 at http://10.0.0.2:2380 answered 403 \"RBAC: access denied\"");
     }
 
     @Test
     void shouldTellWhoSaidSoWhenThisMemberIsRemoved() {
-        assertThat(RefusedAnswer.of(Asked.STREAM, PEER, URL, 410, "removed member\n", ""))
+        assertThat(ofMember(Asked.STREAM, 410, "removed member\n"))
                 .isInstanceOfSatisfying(
                         RemovedMemberException.class,
                         removed -> assertThat(removed.toldBy()).isEqualTo(PEER));
@@ -100,9 +102,43 @@ class RefusedAnswerTest {
 
     @Test
     void shouldShortenTheBodyWhenItIsLong() {
-        String message = String.valueOf(RefusedAnswer.of(Asked.POST, PEER, URL, 503, "x".repeat(10_000), "")
-                .getMessage());
+        String message =
+                String.valueOf(ofMember(Asked.POST, 503, "x".repeat(10_000)).getMessage());
 
         assertThat(message).contains("x".repeat(200) + "…").doesNotContain("x".repeat(201));
+    }
+
+    @ParameterizedTest
+    @FieldSource("RESPONSES")
+    void shouldMeanUnreachableWhenAResponseDoesNotNameOurCluster(Asked asked, int status, String body) {
+        assertThat(of(asked, status, body, HttpFields.build().put(Protocol.SERVER_VERSION, "3.6.0")))
+                .isExactlyInstanceOf(PeerUnreachableException.class)
+                .hasMessageEndingWith("without the ID of cluster c1");
+        assertThat(of(asked, status, body, headers("dead")))
+                .isExactlyInstanceOf(
+                        body.startsWith("cluster ID")
+                                ? ClusterMismatchException.class
+                                : PeerUnreachableException.class);
+    }
+
+    @Test
+    void shouldTakeARemovalWithoutAVersionOnlyWhenItRefusesAPost() {
+        HttpFields headers = HttpFields.build().put(Protocol.CLUSTER_ID, "c1");
+
+        assertThat(of(Asked.STREAM, 410, "removed member", headers)).isInstanceOf(PeerUnreachableException.class);
+        assertThat(of(Asked.POST, 403, "cannot process message from removed member", headers))
+                .isInstanceOf(RemovedMemberException.class);
+    }
+
+    private static RaftTransportException ofMember(Asked asked, int status, String body) {
+        return of(asked, status, body, headers("c1"));
+    }
+
+    private static RaftTransportException of(Asked asked, int status, String body, HttpFields headers) {
+        return RefusedAnswer.of(asked, Transports.CLUSTER, PEER, URL, status, headers, body);
+    }
+
+    private static HttpFields.Mutable headers(String cluster) {
+        return HttpFields.build().put(Protocol.CLUSTER_ID, cluster).put(Protocol.SERVER_VERSION, "3.6.0");
     }
 }

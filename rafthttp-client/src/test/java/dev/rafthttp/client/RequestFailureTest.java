@@ -40,7 +40,7 @@ class RequestFailureTest {
             (url, message, outcome) -> outcome.failed(new IllegalStateException("nothing is posted")));
 
     private Prober prober(HttpClient http) {
-        return new Prober(environment, http, peer);
+        return new Prober(environment, http, peer, () -> false);
     }
 
     private HttpClient throwing(Throwable failure) {

@@ -19,6 +19,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ServerSocketFactory;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +49,8 @@ final class ScriptedPeer implements AutoCloseable {
             Map.of(Lane.MSGAPP, new ConcurrentLinkedQueue<>(), Lane.MESSAGE, new ConcurrentLinkedQueue<>());
     private final List<Throwable> errors = new CopyOnWriteArrayList<>();
     private final AtomicInteger accepted = new AtomicInteger();
+    private final AtomicInteger serving = new AtomicInteger();
+    private final AtomicInteger handshakes = new AtomicInteger();
 
     /** What is done with one request, on the thread of its connection. */
     @FunctionalInterface
@@ -62,7 +68,12 @@ final class ScriptedPeer implements AutoCloseable {
 
     /** One that accepts connections. */
     static ScriptedPeer listening() throws IOException {
-        ScriptedPeer peer = new ScriptedPeer(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+        return listening(ServerSocketFactory.getDefault());
+    }
+
+    /** The same on a socket of this kind, such as one of TLS. */
+    static ScriptedPeer listening(ServerSocketFactory sockets) throws IOException {
+        ScriptedPeer peer = new ScriptedPeer(sockets.createServerSocket(0, 50, InetAddress.getLoopbackAddress()));
         peer.start("scripted-peer", peer::accept);
         return peer;
     }
@@ -78,8 +89,12 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     ScriptedPeer acceptStream(Lane lane) {
+        return acceptStream(lane, false);
+    }
+
+    ScriptedPeer acceptStream(Lane lane, boolean withFullAcks) {
         return on(lane == Lane.MSGAPP ? STREAM_MSGAPP : STREAM_MESSAGE, (head, in, out) -> {
-            ScriptedStream stream = new ScriptedStream(lane, in, out);
+            ScriptedStream stream = new ScriptedStream(lane, in, out, withFullAcks);
             queueOf(streams, lane).add(stream);
             stream.serve();
         });
@@ -113,7 +128,8 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     URI url() {
-        return URI.create("http://127.0.0.1:" + server.getLocalPort());
+        return URI.create(
+                (server instanceof SSLServerSocket ? "https" : "http") + "://127.0.0.1:" + server.getLocalPort());
     }
 
     /** Waits for a stream that was accepted, the oldest that was not waited for yet. */
@@ -138,6 +154,16 @@ final class ScriptedPeer implements AutoCloseable {
     /** How many connections were ever accepted. */
     int accepted() {
         return accepted.get();
+    }
+
+    /** How many requests are being served, such as open streams. */
+    int serving() {
+        return serving.get();
+    }
+
+    /** How many TLS handshakes were completed. */
+    int handshakes() {
+        return handshakes.get();
     }
 
     /** How many connections neither end has closed. */
@@ -188,12 +214,21 @@ final class ScriptedPeer implements AutoCloseable {
     private void serve(Socket socket) {
         try (socket) {
             socket.setTcpNoDelay(true);
+            if (socket instanceof SSLSocket tls) {
+                tls.startHandshake();
+                handshakes.incrementAndGet();
+            }
             InputStream in = new BufferedInputStream(socket.getInputStream());
             for (RequestHead head = RequestHead.read(in); head != null; head = RequestHead.read(in)) {
                 heads.add(head);
-                scriptOf(head).serve(head, in, socket.getOutputStream());
+                serving.incrementAndGet();
+                try {
+                    scriptOf(head).serve(head, in, socket.getOutputStream());
+                } finally {
+                    serving.decrementAndGet();
+                }
             }
-        } catch (SocketException closedByEitherEnd) {
+        } catch (SocketException | SSLException closedByEitherEnd) {
             // As scripted, or as tested.
         } catch (IOException | RuntimeException e) {
             errors.add(e);
@@ -211,7 +246,8 @@ final class ScriptedPeer implements AutoCloseable {
         String status = request.startsWith("POST /raft/stream") ? "503 Service Unavailable" : "404 Not Found";
         return (unscripted, in, out) -> {
             unscripted.readBody(in);
-            out.write(RequestHead.ascii("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n"));
+            out.write(
+                    RequestHead.ascii("HTTP/1.1 " + status + "\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n"));
         };
     }
 

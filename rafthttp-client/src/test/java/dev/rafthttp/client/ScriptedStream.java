@@ -23,8 +23,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ScriptedStream {
     static final String CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n";
     static final String ACCEPTED = "HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\n"
-            + "X-Server-Version: 3.6.0\r\nTransfer-Encoding: chunked\r\n\r\n";
+            + "X-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nTransfer-Encoding: chunked\r\n\r\n";
 
+    static final String ACCEPTED_WITH_FULL_ACKS =
+            ACCEPTED.replace("\r\n\r\n", "\r\nX-Rafthttp-Extensions: full-acks\r\n\r\n");
+
+    private final boolean hasFullAcks;
     private final InputStream in;
     private final OutputStream out;
     private final FrameDecoder decoder;
@@ -35,7 +39,8 @@ final class ScriptedStream {
     // Guarded by this.
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-    ScriptedStream(Lane lane, InputStream in, OutputStream out) {
+    ScriptedStream(Lane lane, InputStream in, OutputStream out, boolean hasFullAcks) {
+        this.hasFullAcks = hasFullAcks;
         this.in = in;
         this.out = out;
         this.decoder = lane == Lane.MSGAPP
@@ -50,7 +55,7 @@ final class ScriptedStream {
     /** Accepts, and reads to the end. */
     void serve() throws IOException {
         synchronized (this) {
-            out.write(RequestHead.ascii(CONTINUE + ACCEPTED));
+            out.write(RequestHead.ascii(CONTINUE + (hasFullAcks ? ACCEPTED_WITH_FULL_ACKS : ACCEPTED)));
         }
         for (byte[] chunk = RequestHead.readChunk(in); chunk != null; chunk = RequestHead.readChunk(in)) {
             synchronized (this) {
@@ -81,7 +86,11 @@ final class ScriptedStream {
 
     /** Says that so many messages have been delivered. */
     void acknowledge(long total) throws IOException {
-        respond(ByteBuffer.allocate(Long.BYTES).putLong(total).array());
+        ByteBuffer ack = ByteBuffer.allocate((hasFullAcks ? 3 : 1) * Long.BYTES).putLong(total);
+        if (hasFullAcks) {
+            ack.putLong(0).putLong(linkHeartbeats.get());
+        }
+        respond(ack.array());
     }
 
     /** Puts bytes on the return path, in a chunk of their own. */

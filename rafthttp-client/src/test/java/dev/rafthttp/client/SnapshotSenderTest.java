@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots that are sent with their databases: they have the same bytes as etcd's, and each failure is reported. */
 class SnapshotSenderTest {
-    private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\n\r\n";
+    private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
     private final Reports reports = new Reports();
     private final Queue<ChunkedBody> bodies = new ConcurrentLinkedQueue<>();
@@ -297,7 +297,8 @@ class SnapshotSenderTest {
     @MethodSource("refusals")
     void shouldEndAtOnceWhenRefusedBeforeOrWithinTheBody(String status, String body, Class<RaftTransportException> type)
             throws Exception {
-        String response = "HTTP/1.1 " + status + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        String response = "HTTP/1.1 " + status + "\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: " + body.length()
+                + "\r\n\r\n" + body;
         start(config());
         for (int read : List.of(0, 1 << 20)) {
             answerEarly(read, response);
@@ -315,7 +316,7 @@ class SnapshotSenderTest {
 
     @Test
     void shouldFailWhenRefusedAfterTheBody() throws Exception {
-        respond("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 4\r\n\r\nfull");
+        respond("HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 4\r\n\r\nfull");
         start(config());
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response with which a peer refused a stream, for a relay that passes it on. It is the cause of the exception that
@@ -38,5 +39,14 @@ public final class RefusingAnswer extends Exception {
 
     public String body() {
         return body;
+    }
+
+    /** The first value of a header, whose name may have any case; null if there is none. */
+    public @Nullable String header(String name) {
+        return headers.entrySet().stream()
+                .filter(header -> header.getKey().equalsIgnoreCase(name))
+                .flatMap(header -> header.getValue().stream())
+                .findFirst()
+                .orElse(null);
     }
 }

@@ -38,7 +38,7 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
         this.callback = callback;
         this.peer = peer;
         this.ledger = ledger;
-        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved);
+        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
         this.proposals = new ProposalQueue(config.queueMessages(), config.queueBytes(), executor, this);
     }
 

@@ -21,9 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Types that Raft only sends to itself are refused.
  *   <li>A msgapp stream carries only MsgApp, and {@code POST /raft/snapshot} only MsgSnap.
  *   <li>A message of zero bytes is refused.
- *   <li>A type whose number is not known here is allowed if {@code to} and {@code from} are, so that a relay also
- *       carries the messages of newer members. Protobuf gives such a message no {@code type}, and its getter returns
- *       MsgHup.
+ *   <li>A type whose number is not known here is allowed only on request, because protobuf's getter returns MsgHup for it.
  * </ul>
  *
  * <p>The rules apply to decoded messages, so a refused message never ends its stream. They allocate nothing, except for
@@ -34,13 +32,16 @@ public final class MessageRules {
 
     private final MemberId local;
     private final Predicate<MemberId> removed;
+    private final boolean allowsUnknownTypes;
 
     /**
      * @param local the member that sends or receives the messages
      * @param removed whether a member has been removed from the cluster, as {@code RaftCallback.isIdRemoved}. Must not
      *     block
+     * @param allowsUnknownTypes as {@code RaftCallback.acceptsUnknownTypes}
      */
-    public MessageRules(MemberId local, Predicate<MemberId> removed) {
+    public MessageRules(MemberId local, Predicate<MemberId> removed, boolean allowsUnknownTypes) {
+        this.allowsUnknownTypes = allowsUnknownTypes;
         this.local = local;
         this.removed = removed;
     }
@@ -109,7 +110,7 @@ public final class MessageRules {
         return type == MessageType.MsgProp || type == MessageType.MsgReadIndex || type == MessageType.MsgTransferLeader;
     }
 
-    private static @Nullable DropReason checkType(Message m) {
+    private @Nullable DropReason checkType(Message m) {
         // There is no default, so that after a new type in raft.proto this does not compile until the type is listed.
         return switch (m.getType()) {
             case MsgProp,
@@ -143,12 +144,15 @@ public final class MessageRules {
      * Checks what the getter calls MsgHup, whose number is 0. It also says so if there is no type, or one with an
      * unknown number.
      */
-    private static @Nullable DropReason checkHup(Message m) {
+    private @Nullable DropReason checkHup(Message m) {
         if (m.getSerializedSize() == 0) {
             return DropReason.EMPTY;
         }
         boolean isUnknown = !m.hasType()
                 && !m.getUnknownFields().getField(TYPE_FIELD).getVarintList().isEmpty();
-        return isUnknown ? null : DropReason.LOCAL_TYPE;
+        if (!isUnknown) {
+            return DropReason.LOCAL_TYPE;
+        }
+        return allowsUnknownTypes ? null : DropReason.UNKNOWN_TYPE;
     }
 }

@@ -109,6 +109,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     // Written by the reading thread or, while that does not read, by the thread that completes what Raft held. Any
     // thread may read them.
     private final AtomicLong delivered = new AtomicLong();
+    private final AtomicLong refused = new AtomicLong();
     private final AtomicLong linkHeartbeats = new AtomicLong();
 
     /**
@@ -317,6 +318,11 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return delivered.get();
     }
 
+    /** How many messages of this stream have been dropped instead. */
+    public long refused() {
+        return refused.get();
+    }
+
     /** How many link heartbeats this stream has brought. */
     public long linkHeartbeats() {
         return linkHeartbeats.get();
@@ -335,6 +341,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         CompletionStage<Void> taken = taker.take(type.lane(), message);
         withRaft = false;
         if (taken == null) {
+            increment(refused);
             return true;
         }
         received.add(message.getType(), encodedBytes);

@@ -73,6 +73,9 @@ public class PeerLedger {
     private volatile boolean closed;
     private volatile @Nullable ProbeStatus probe;
 
+    /** False for etcd's dialect, and for a peer whose acknowledgements do not count link heartbeats. */
+    private volatile boolean hasStreamRoundTrips;
+
     /** The counts and the log limit of one lane. */
     private static final class LaneBook {
         private final LaneAccount account = new LaneAccount();
@@ -186,6 +189,8 @@ public class PeerLedger {
 
     /** A stream to the peer is attached. */
     public void attached(StreamType type) {
+        // The peer may have restarted with another version.
+        hasStreamRoundTrips = false;
         streamLine(type)
                 .ifPresent(
                         end -> LOG.info("attached the {} stream to peer {} at {}{}", type.label(), peer, place(), end));
@@ -241,6 +246,10 @@ public class PeerLedger {
 
     /** A link heartbeat of a stream was answered. */
     public void roundTrip(StreamType type, long nanos) {
+        if (!hasStreamRoundTrips) {
+            hasStreamRoundTrips = true;
+            delay.detached(Lane.PIPELINE);
+        }
         book(type.lane()).roundTrips.record(nanos);
         delay.roundTrip(type.lane(), nanos);
         metrics.roundTrip(type.lane(), nanos);
@@ -455,8 +464,7 @@ public class PeerLedger {
         probe = status;
         if (status.healthy()) {
             metrics.roundTrip(Lane.PIPELINE, status.roundTripNanos());
-            if (dialect == Dialect.ETCD) {
-                // Its streams have no acknowledgements, so nothing else shows a round trip.
+            if (!hasStreamRoundTrips) { // Nothing else shows a round trip.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
             }
         }

@@ -2,6 +2,7 @@ package dev.rafthttp.member;
 
 import java.net.URI;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Checks peer URLs, which must be {@code http://host:port} or {@code https://host:port}, as in etcd. */
@@ -11,7 +12,7 @@ public final class PeerUrls {
     /**
      * Checks the URLs of one peer.
      *
-     * @return an immutable copy
+     * @return an immutable copy, with the schemes in lower case
      * @throws IllegalArgumentException if there is none, or one is not of the form {@code http(s)://host:port}
      */
     public static List<URI> check(List<URI> urls) {
@@ -23,7 +24,15 @@ public final class PeerUrls {
                 throw new IllegalArgumentException(error);
             });
         }
-        return List.copyOf(urls);
+        return urls.stream().map(PeerUrls::withLowerCaseScheme).toList();
+    }
+
+    /** WIRE: etcd takes a scheme in any case, and derives IDs from it in lower case. */
+    public static URI withLowerCaseScheme(URI url) {
+        String scheme = url.getScheme();
+        return scheme == null
+                ? url
+                : URI.create(scheme.toLowerCase(Locale.ROOT) + url.toString().substring(scheme.length()));
     }
 
     public static Optional<String> errorIn(URI url) {
@@ -34,7 +43,7 @@ public final class PeerUrls {
 
     /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */
     public static Optional<String> reasonAgainst(URI url) {
-        if (!"http".equals(url.getScheme()) && !"https".equals(url.getScheme())) {
+        if (!"http".equalsIgnoreCase(url.getScheme()) && !"https".equalsIgnoreCase(url.getScheme())) {
             return Optional.of("its scheme is neither http nor https");
         }
         if (url.isOpaque()) {

@@ -22,7 +22,7 @@ public record ServerVersion(int major, int minor, int patch) {
     private static final int MAX_NUMBER = 999_999_999;
 
     private static final Pattern SEMVER =
-            Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(?:-[0-9A-Za-z.-]+)?(?:\\+[0-9A-Za-z.-]+)?");
+            Pattern.compile("v?(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(?:-[0-9A-Za-z.-]+)?(?:\\+[0-9A-Za-z.-]+)?");
 
     /** @throws IllegalArgumentException if a number is out of its range */
     public ServerVersion {
@@ -38,7 +38,7 @@ public record ServerVersion(int major, int minor, int patch) {
     }
 
     /**
-     * Reads {@code major.minor.patch}; a pre-release or build suffix is allowed and ignored.
+     * Reads {@code major.minor.patch}; a leading {@code v} and a pre-release or build suffix are allowed and ignored.
      *
      * @throws IllegalArgumentException if {@code text} is not of that form
      */
@@ -51,6 +51,11 @@ public record ServerVersion(int major, int minor, int patch) {
                 Integer.parseInt(matcher.group(1)),
                 Integer.parseInt(matcher.group(2)),
                 Integer.parseInt(matcher.group(3)));
+    }
+
+    /** WIRE: a well-formed version as it may be passed on. etcd panics at a leading {@code v}. */
+    public static String withoutPrefix(String text) {
+        return text.startsWith("v") ? text.substring(1) : text;
     }
 
     /** Whether {@link #parse} can read a text. */

@@ -175,16 +175,12 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     // What is known of the other end.
 
-    /**
-     * The other end has delivered this many messages since the stream began.
-     *
-     * @param total from the acknowledgement. An impossible number closes the stream
-     */
-    public void acknowledged(long total) {
+    /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
+    public void acknowledged(Acknowledgement ack) {
         long now = clock.nanoTime();
         long roundTrip;
         try {
-            roundTrip = account.acknowledged(total, now);
+            roundTrip = account.acknowledged(ack, now);
         } catch (PeerUnreachableException impossible) {
             close(impossible);
             return;

@@ -9,13 +9,21 @@ import dev.rafthttp.ledger.PeerLedger;
  * which is taken twice per batch and once per acknowledgement.
  */
 final class StreamAccount {
+    /** More link heartbeats are on the way only under backpressure. The older ones then give no round trip. */
+    private static final int TIMED_HEARTBEATS = 16;
+
     private final PeerLedger ledger;
     private final Lane lane;
     private final boolean acknowledged;
     private long sent;
     private long written;
     private long delivered;
-    private final UnansweredHeartbeats heartbeats = new UnansweredHeartbeats();
+    private long refused;
+    private long heartbeatsSent;
+    private long heartbeatsAnswered;
+
+    /** When the last link heartbeats were sent, by their number. */
+    private final long[] heartbeatNanos = new long[TIMED_HEARTBEATS];
 
     /** How many messages had been sent at the last link heartbeat. */
     private long sentAtHeartbeat;
@@ -44,33 +52,43 @@ final class StreamAccount {
 
     /** A link heartbeat was encoded behind all messages so far. */
     synchronized void linkHeartbeatSent(long nowNanos) {
-        boolean isSilent = sent == sentAtHeartbeat;
-        if (isSilent) {
-            // What the other end has not confirmed by now, it has dropped.
-            heartbeats.forgetAbove(delivered);
+        if (sent == sentAtHeartbeat) {
             sentAtSilence = sent;
         }
-        heartbeats.add(nowNanos, isSilent ? delivered : sent);
+        heartbeatNanos[(int) (heartbeatsSent++ % TIMED_HEARTBEATS)] = nowNanos;
         sentAtHeartbeat = sent;
     }
 
     /**
-     * The other end has delivered {@code total} messages.
+     * The other end has sent an acknowledgement.
      *
-     * @return the round trip of the link heartbeat that this answers, in nanoseconds; 0 if it answers none
-     * @throws PeerUnreachableException if the number is impossible
+     * @return the round trip of the oldest link heartbeat that this answers, in nanoseconds; 0 if it answers none
+     * @throws PeerUnreachableException if a number is impossible
      */
-    synchronized long acknowledged(long total, long nowNanos) {
+    synchronized long acknowledged(Acknowledgement ack, long nowNanos) {
         if (ended) {
             return 0;
         }
+        long total = ack.delivered();
         if (total < delivered || total > sent) {
             throw new PeerUnreachableException("impossible acknowledgement of " + Long.toUnsignedString(total)
                     + " messages: " + sent + " were sent, and " + delivered + " acknowledged before");
         }
+        if (ack.refused() < refused
+                || ack.refused() > sent - total
+                || ack.linkHeartbeats() < heartbeatsAnswered
+                || ack.linkHeartbeats() > heartbeatsSent) {
+            throw new PeerUnreachableException("impossible acknowledgement " + ack + ": " + sent + " messages and "
+                    + heartbeatsSent + " link heartbeats were sent");
+        }
         ledger.delivered(lane, total - delivered);
         delivered = total;
-        return heartbeats.answered(total, nowNanos);
+        refused = ack.refused();
+        long oldest = Math.max(heartbeatsAnswered, heartbeatsSent - TIMED_HEARTBEATS);
+        heartbeatsAnswered = ack.linkHeartbeats();
+        return oldest < heartbeatsAnswered
+                ? Math.max(1, nowNanos - heartbeatNanos[(int) (oldest % TIMED_HEARTBEATS)])
+                : 0;
     }
 
     /** The stream has closed. Returns how many messages are in doubt. */
@@ -82,10 +100,10 @@ final class StreamAccount {
     }
 
     /**
-     * How many messages the stream still has to bring to the other end. A message that the other end drops is never
-     * acknowledged, so it counts only until the stream has been silent from one link heartbeat to the next.
+     * How many messages the stream still has to bring to the other end. If the other end does not say what it
+     * has dropped, such a message counts until the stream has been silent from one link heartbeat to the next.
      */
     synchronized long underWay() {
-        return sent - (acknowledged ? Math.max(delivered, sentAtSilence) : written);
+        return sent - (acknowledged ? Math.max(delivered + refused, sentAtSilence) : written);
     }
 }

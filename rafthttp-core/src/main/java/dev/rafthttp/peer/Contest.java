@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A peer without an instance also seems contested if something between the members closes only the peer's end of a
  * stream, again and again. The peer is accepted when its older stream has been silent for too long and is closed.
  *
+ * <p>All of that is a guess. If a probe has shown which process is at the peer's own URL, that process is never refused, and
+ * no other one replaces its streams.
+ *
  * <p>Any thread. Guarded by its own lock, which is taken when a peer asks for a stream, or posts while it is contested.
  */
 final class Contest {
@@ -63,6 +66,9 @@ final class Contest {
     /** When that process asked for a stream last, or lost its first one. */
     private long firstSeenNanos;
 
+    /** The digest of the instance at the peer's URL, by the last probe that was answered; null if that named none. */
+    private volatile @Nullable String provedDigest;
+
     /** A place for one stream of the peer. */
     record Slot(StreamType type, Direction direction) {}
 
@@ -93,11 +99,20 @@ final class Contest {
         }
         Slot slot = new Slot(type, direction);
         StreamOrigin present = holderOf(slot);
+        if (isProved(origin)) {
+            first = origin;
+            firstSeenNanos = now;
+            List<Slot> others = takeFromOthersThan(origin);
+            holders.put(slot, origin);
+            return new Decision(Optional.empty(), others);
+        }
         List<Slot> losers = List.of();
         StreamOrigin rival = null;
         if (present != null && !present.isSameProcessAs(origin) && !contested) {
             losers = want(present, now);
-            rival = present.isOtherThan(origin) && isAlive.test(type, direction) ? present : null;
+            rival = isProved(present) || (present.isOtherThan(origin) && isAlive.test(type, direction))
+                    ? present
+                    : null;
         }
         if (contested) {
             rival = rivalOf(origin, holderOf(slot), now);
@@ -114,6 +129,16 @@ final class Contest {
             firstSeenNanos = now;
         }
         return new Decision(Optional.empty(), losers);
+    }
+
+    /** A probe of the peer's URL was answered, with this digest of an instance or without one. */
+    void provedBy(@Nullable String digest) {
+        provedDigest = digest;
+    }
+
+    private boolean isProved(StreamOrigin origin) {
+        String digest = provedDigest;
+        return digest != null && digest.equals(StreamOrigin.digestOf(origin.instance()));
     }
 
     /** Whether a process that names no instance, such as etcd, has asked for the stream that is open. */
@@ -140,7 +165,7 @@ final class Contest {
             wanted = 0;
         }
         StreamOrigin winner = first;
-        if (winner == null || now - firstSeenNanos > WINDOW_NANOS) {
+        if (winner == null || now - firstSeenNanos > WINDOW_NANOS || (isProved(present) && !isProved(winner))) {
             winner = present;
             first = winner;
             firstSeenNanos = now;
@@ -157,7 +182,7 @@ final class Contest {
         List<Slot> losers = new ArrayList<>();
         for (Slot slot : holders.keySet()) {
             StreamOrigin holder = holderOf(slot);
-            if (holder != null && !holder.maySameProcessAs(winner)) {
+            if (holder != null && !holder.maySameProcessAs(winner) && !isProved(holder)) {
                 losers.add(slot);
             }
         }
@@ -171,7 +196,7 @@ final class Contest {
      * @return the process that has the peer's streams, so that the post is refused; empty if the post may be taken
      */
     Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
-        return contested ? openRivalOf(origin) : Optional.empty();
+        return contested && !isProved(origin) ? openRivalOf(origin) : Optional.empty();
     }
 
     private synchronized Optional<StreamOrigin> openRivalOf(StreamOrigin origin) {

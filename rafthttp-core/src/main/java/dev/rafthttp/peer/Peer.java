@@ -46,7 +46,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +91,7 @@ public final class Peer {
     private final Inbox inbox;
     private final InboundStreams inbound = new InboundStreams();
     private final Contest contest;
+    private final Set<Runnable> trustChecks = ConcurrentHashMap.newKeySet();
     private final MemoryBudget received;
     private final Ticker ticker;
 
@@ -317,6 +320,28 @@ public final class Peer {
      */
     public Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
         return contest.rivalOfPost(origin);
+    }
+
+    /** The peer has answered a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
+    public void provedBy(@Nullable String instanceDigest) {
+        contest.provedBy(instanceDigest);
+    }
+
+    /**
+     * Runs a check now, and again whenever the peer's URLs, its name or the files of TLS may have changed.
+     *
+     * @param check closes a stream that the peer has dialled, if its certificate no longer speaks for the peer
+     * @return ends the checks
+     */
+    public Runnable whileTrusted(Runnable check) {
+        trustChecks.add(check);
+        check.run();
+        return () -> trustChecks.remove(check);
+    }
+
+    /** Runs the checks of {@link #whileTrusted}. */
+    public void closeUntrusted() {
+        trustChecks.forEach(Runnable::run);
     }
 
     /** As {@link PeerLedger#streamLine}. */

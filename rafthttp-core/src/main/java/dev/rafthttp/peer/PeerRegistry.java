@@ -3,6 +3,7 @@ package dev.rafthttp.peer;
 import dev.rafthttp.member.MemberId;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The present peers, for the server, which receives from them. The client module's peer manager implements this. Any
@@ -26,4 +27,7 @@ public interface PeerRegistry {
 
     /** Whether the transport has been started and not closed, so that streams may be accepted. */
     boolean isRunning();
+
+    /** What distinguishes this process from another one with the same member ID. */
+    UUID instance();
 }

@@ -6,7 +6,10 @@ import dev.rafthttp.error.ClusterMismatchException;
 import dev.rafthttp.error.IncompatibleVersionException;
 import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.inbound.MessageRules;
+import dev.rafthttp.member.ClusterId;
 import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reasons for which a member, or a relay in a member's place, refuses a request, each with its status and words, and with
@@ -28,11 +31,15 @@ public enum Refusal {
     // WIRE: not 403, which to etcd means removed. No meaning of its own: a changed URL or certificate soon puts it
     // right.
     CERTIFICATE_MISMATCH(412, "certificate of another member"),
+    CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
+    NOT_FOUND(404, "404 page not found"),
+    AMBIGUOUS_HEADER(400, "ambiguous header"),
     INVALID_PATH(404, Protocol.INVALID_PATH),
     INVALID_FROM(404, Protocol.INVALID_FROM),
     REMOVED_MEMBER(410, Protocol.REMOVED_MEMBER, Meaning.REMOVED),
     SENDER_NOT_FOUND(404, Protocol.SENDER_NOT_FOUND),
     PEER_UNREACHABLE(503, "peer unreachable"),
+    NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
     MEMBER_CONTESTED(503, Protocol.MEMBER_CONTESTED),
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
     // WIRE: etcd never encodes a body, and takes an encoded one for what it is not.
@@ -104,13 +111,40 @@ public enum Refusal {
     }
 
     /**
-     * What the response of a peer, or of a proxy before it, means. A proxy may answer with any status for its own reasons, so
-     * a removal, which stops a member for good, counts only where and as a member says it.
+     * What a refusal means. Any web server or proxy at a peer's address may respond with any status, so a refusal means more
+     * than {@link Meaning#UNREACHABLE} only if it names our cluster, or is another cluster's refusal of it.
      *
-     * @param status of the response, which is a refusal
-     * @param words of the response, without white space around them
+     * @param ours this member's cluster
+     * @param header gives a header of the response by its name; null if there is none
+     * @param words the body of the response, without white space around it
      */
-    public static Meaning meaning(Asked asked, int status, String words) {
+    public static Meaning meaning(
+            Asked asked, ClusterId ours, Function<String, @Nullable String> header, int status, String words) {
+        Meaning claimed = claimed(asked, status, words);
+        if (claimed == Meaning.OTHER_CLUSTER) {
+            return header.apply(Protocol.CLUSTER_ID) == null ? Meaning.UNREACHABLE : claimed;
+        }
+        // WIRE: a member puts its version on every response to a stream, and on none to a post.
+        boolean isProved = isFromMember(ours, header)
+                && (claimed != Meaning.REMOVED || asked == Asked.POST || header.apply(Protocol.SERVER_VERSION) != null);
+        return isProved ? claimed : Meaning.UNREACHABLE;
+    }
+
+    /**
+     * Whether a request or a response names our cluster, as those of streams, posts and snapshots do between members.
+     *
+     * @param header gives a header by its name; null if there is none
+     */
+    public static boolean isFromMember(ClusterId ours, Function<String, @Nullable String> header) {
+        return ours.toString().equals(header.apply(Protocol.CLUSTER_ID));
+    }
+
+    /** WIRE: whether etcd may take a status for its removal, whoever has sent it. */
+    public static boolean mayMeanRemoval(int status) {
+        return status == REMOVED_MEMBER.status || status == POST_FROM_REMOVED_MEMBER.status;
+    }
+
+    private static Meaning claimed(Asked asked, int status, String words) {
         for (Refusal refusal : values()) {
             if (refusal.status == status && refusal.isSaidBy(asked, words)) {
                 return refusal.meaning;
@@ -121,7 +155,7 @@ public enum Refusal {
 
     private boolean isSaidBy(Asked asked, String answered) {
         return switch (this) {
-            // The status alone says it.
+            // The words do not matter.
             case REMOVED_MEMBER -> asked == Asked.STREAM;
             case POST_TOO_LARGE -> true;
             case POST_FROM_REMOVED_MEMBER -> asked == Asked.POST && words.equals(answered);

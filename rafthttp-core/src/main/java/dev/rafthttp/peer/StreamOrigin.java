@@ -1,5 +1,10 @@
 package dev.rafthttp.peer;
 
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
 /**
  * The process from which a request for a stream, or a post, comes.
  *
@@ -9,6 +14,16 @@ package dev.rafthttp.peer;
  * @param instance its {@code X-Rafthttp-Instance}; empty if it names none, such as etcd
  */
 public record StreamOrigin(String host, int port, String urls, String instance) {
+
+    /** The value of {@code X-Rafthttp-Instance-Digest} for an instance. */
+    public static String digestOf(String instance) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(instance.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
 
     /** Whether both may be the same process. */
     boolean maySameProcessAs(StreamOrigin other) {

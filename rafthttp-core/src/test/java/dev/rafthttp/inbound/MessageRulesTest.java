@@ -36,7 +36,7 @@ class MessageRulesTest {
     private static final Set<MessageType> FORWARDED =
             EnumSet.of(MessageType.MsgProp, MessageType.MsgReadIndex, MessageType.MsgTransferLeader);
 
-    private final MessageRules rules = new MessageRules(LOCAL, REMOVED::equals);
+    private final MessageRules rules = new MessageRules(LOCAL, REMOVED::equals, true);
 
     @ParameterizedTest
     @EnumSource
@@ -149,6 +149,16 @@ class MessageRulesTest {
         assertThat(rules.checkReceived(unknown, SENDER, Lane.MSGAPP)).isEqualTo(DropReason.WRONG_LANE);
         assertThat(onMessageStream(unknownType(SENDER, OTHER))).isEqualTo(DropReason.TO_MISMATCH);
         assertThat(onMessageStream(unknownType(OTHER, LOCAL))).isEqualTo(DropReason.FROM_MISMATCH);
+    }
+
+    @Test
+    void shouldRefuseAnUnknownTypeWhenRaftHasNotAskedForIt() throws Exception {
+        MessageRules strict = new MessageRules(LOCAL, REMOVED::equals, false);
+
+        assertThat(strict.checkReceived(unknownType(SENDER, LOCAL), SENDER, Lane.MESSAGE))
+                .isEqualTo(DropReason.UNKNOWN_TYPE);
+        assertThat(strict.checkReceived(unknownType(SENDER, LOCAL), SENDER, Lane.PIPELINE))
+                .isEqualTo(DropReason.UNKNOWN_TYPE);
     }
 
     private @Nullable DropReason onMessageStream(Message m) {

@@ -51,4 +51,10 @@ class ClusterIdentityTest {
                 .isThrownBy(() -> ClusterIdentity.clusterId(List.of()))
                 .withMessageContaining("at least one member");
     }
+
+    @Test
+    void shouldDeriveTheSameIdWhenTheSchemeIsInUpperCase() {
+        assertThat(ClusterIdentity.memberId(List.of(URI.create("HTTP://127.0.0.1:11380")), "lab"))
+                .isEqualTo(LAB.get(0));
+    }
 }

@@ -12,6 +12,7 @@ class ServerVersionTest {
     @ParameterizedTest
     @CsvSource({
         "3.6.0, 3.6.0",
+        "v3.8.0, 3.8.0",
         "3.8.0-alpha.0, 3.8.0",
         "3.5.9+git, 3.5.9",
         "3.5.9-rc.1+git.4, 3.5.9",
@@ -28,7 +29,7 @@ class ServerVersionTest {
                 "3",
                 "3.6",
                 "3.6.",
-                "v3.6.0",
+                "vv3.6.0",
                 "3.6.0.1",
                 "3.6.x",
                 "-3.6.0",

@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.FollowerStatus;
+import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the lane knows of the messages it wrote. */
 class StreamWriterAccountTest {
@@ -26,7 +29,7 @@ class StreamWriterAccountTest {
         for (int i = 1; i <= 5; i++) {
             bench.send(heartbeat(i));
         }
-        stream.acknowledged(3);
+        stream.acknowledged(new Acknowledgement(3, 0, 0));
 
         stream.close(RESET);
 
@@ -41,9 +44,9 @@ class StreamWriterAccountTest {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
-        stream.acknowledged(1);
-        stream.acknowledged(1);
-        stream.acknowledged(2);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
+        stream.acknowledged(new Acknowledgement(2, 0, 0));
 
         stream.close(RESET);
 
@@ -64,11 +67,11 @@ class StreamWriterAccountTest {
         OutboundStream old = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
-        old.acknowledged(1);
+        old.acknowledged(new Acknowledgement(1, 0, 0));
         OutboundStream stream = bench.attach(new ScriptedSink());
         bench.send(heartbeat(3));
 
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
 
         assertAccount(3, 2, 1);
         assertThat(bench.writer.isAttached()).isTrue();
@@ -80,8 +83,8 @@ class StreamWriterAccountTest {
         bench.send(heartbeat(1));
         stream.close(RESET);
 
-        stream.acknowledged(1);
-        stream.acknowledged(7);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
+        stream.acknowledged(new Acknowledgement(7, 0, 0));
 
         assertAccount(1, 0, 1);
     }
@@ -91,7 +94,7 @@ class StreamWriterAccountTest {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
-        stream.acknowledged(2);
+        stream.acknowledged(new Acknowledgement(2, 0, 0));
 
         assertThat(sink.closeCause())
                 .hasMessage("impossible acknowledgement of 2 messages: 1 were sent, and 0 acknowledged before");
@@ -103,9 +106,9 @@ class StreamWriterAccountTest {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
-        stream.acknowledged(2);
+        stream.acknowledged(new Acknowledgement(2, 0, 0));
 
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
 
         assertThat(sink.closeCause())
                 .hasMessage("impossible acknowledgement of 1 messages: 2 were sent, and 2 acknowledged before");
@@ -117,7 +120,7 @@ class StreamWriterAccountTest {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
-        stream.acknowledged(-1);
+        stream.acknowledged(new Acknowledgement(-1, 0, 0));
 
         assertThat(sink.closeCause())
                 .hasMessage(
@@ -207,7 +210,7 @@ class StreamWriterAccountTest {
         writeLinkHeartbeat();
         bench.surroundings.scheduler.advance(Duration.ofMillis(7));
 
-        stream.acknowledged(0);
+        stream.acknowledged(new Acknowledgement(0, 0, 1));
 
         assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(7_000_000L);
         assertThat(bench.writer.status().roundTripP50Nanos()).isEqualTo(7_000_000);
@@ -218,10 +221,10 @@ class StreamWriterAccountTest {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
         writeLinkHeartbeat();
-        stream.acknowledged(1);
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 1));
+        stream.acknowledged(new Acknowledgement(1, 0, 1));
 
         assertThat(bench.surroundings.metrics.roundTrips()).hasSize(1);
     }
@@ -232,10 +235,9 @@ class StreamWriterAccountTest {
         writeLinkHeartbeat();
         writeLinkHeartbeat();
         bench.surroundings.scheduler.advance(Duration.ofMillis(100));
-        stream.acknowledged(0);
+        stream.acknowledged(new Acknowledgement(0, 0, 1));
         bench.surroundings.scheduler.advance(Duration.ofMillis(500));
-
-        stream.acknowledged(0);
+        stream.acknowledged(new Acknowledgement(0, 0, 2));
 
         assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(600_000_000L, 600_000_000L);
     }
@@ -250,27 +252,63 @@ class StreamWriterAccountTest {
         bench.surroundings.scheduler.advance(Duration.ofMillis(3));
 
         // This one was on its way already.
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
         assertThat(bench.surroundings.metrics.roundTrips()).isEmpty();
         bench.surroundings.scheduler.advance(Duration.ofMillis(4));
-        stream.acknowledged(2);
+        stream.acknowledged(new Acknowledgement(2, 0, 1));
 
         assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(7_000_000L);
     }
 
     @Test
-    void shouldMeasureRoundTripsAgainAfterSilenceWhenThePeerHasDroppedAMessage() {
+    void shouldMeasureExactlyAndNotBeSlowWhenThePeerHasRefusedAMessage() {
         OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
-        writeLinkHeartbeat();
-        stream.acknowledged(0);
-        assertThat(bench.surroundings.metrics.roundTrips()).isEmpty();
-        writeLinkHeartbeat();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(7));
 
-        stream.acknowledged(0);
+        for (int round = 1; round <= 60; round++) {
+            bench.send(heartbeat(round));
+            writeLinkHeartbeat();
+            bench.surroundings.scheduler.advance(Duration.ofMillis(7));
+            int refused = round < 20 ? 0 : 1;
+            stream.acknowledged(new Acknowledgement(round - refused, refused, round));
+            bench.ledger.judge();
+        }
 
-        assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(7_000_000L);
+        assertThat(bench.surroundings.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
+        assertThat(bench.ledger.link().orElseThrow().slow()).isFalse();
+    }
+
+    @Test
+    void shouldJudgeByProbesWhenTheNextStreamsAcknowledgementsCountNoLinkHeartbeats() {
+        OutboundStream full = bench.attach(sink);
+        writeLinkHeartbeat();
+        full.acknowledged(new Acknowledgement(0, 0, 1));
+        bench.attach(new ScriptedSink());
+        bench.surroundings.executor.runAll();
+
+        for (int i = 0; i < 5; i++) {
+            bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+            bench.ledger.probed(new ProbeStatus(true, 9_000_000, 0));
+            bench.ledger.judge();
+        }
+
+        assertThat(bench.ledger.link().orElseThrow().delayNanos()).isEqualTo(9_000_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 3, 1", "3, 1, 1", "1, 0, 1", "1, -1, 1", "1, 1, 2", "1, 1, 0", "1, 1, -1"})
+    void shouldEndTheStreamWhenAFullAcknowledgementIsImpossible(long delivered, long refused, long linkHeartbeats) {
+        OutboundStream stream = bench.attach(sink);
+        for (int i = 1; i <= 3; i++) {
+            bench.send(heartbeat(i));
+        }
+        writeLinkHeartbeat();
+        stream.acknowledged(new Acknowledgement(1, 1, 1));
+        assertThat(bench.writer.isAttached()).isTrue();
+
+        stream.acknowledged(new Acknowledgement(delivered, refused, linkHeartbeats));
+
+        assertThat(sink.closeCause()).hasMessageStartingWith("impossible acknowledgement");
+        assertThat(bench.account().delivered()).isEqualTo(1);
     }
 
     private void writeLinkHeartbeat() {

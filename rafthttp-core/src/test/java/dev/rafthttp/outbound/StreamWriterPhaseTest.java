@@ -277,7 +277,7 @@ class StreamWriterPhaseTest {
 
         for (int i = 0; i < 20; i++) {
             bench.surroundings.scheduler.advance(Duration.ofMillis(500));
-            stream.acknowledged(0);
+            stream.acknowledged(new Acknowledgement(0, 0, 0));
             bench.writer.tick(true);
         }
 
@@ -341,7 +341,7 @@ class StreamWriterPhaseTest {
         assertThat(sink.ends()).isEqualTo(1);
         bench.rest();
         bench.offer(heartbeat(3));
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
         assertThat(stream.answerEnded()).isTrue();
         bench.attach(newer);
 

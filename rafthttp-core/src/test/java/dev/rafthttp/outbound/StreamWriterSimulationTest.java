@@ -181,7 +181,7 @@ class StreamWriterSimulationTest {
             int last = sinks.size() - 1;
             if (last >= 0 && acknowledged.get(last)) {
                 int whole = WriterBench.framesIn(sinks.get(last)).messages().size();
-                streams.get(last).acknowledged(whole);
+                streams.get(last).acknowledged(new Acknowledgement(whole, 0, 0));
             }
         }
 

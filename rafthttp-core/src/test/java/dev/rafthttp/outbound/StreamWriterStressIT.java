@@ -24,6 +24,7 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.outbound.StreamSink.WriteCompletion;
 import dev.rafthttp.queue.SendQueue;
 import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Entry;
@@ -359,7 +360,7 @@ class StreamWriterStressIT {
                 decoder.decode(bytes, this);
                 OutboundStream self = stream;
                 if (self != null) {
-                    self.acknowledged(delivered);
+                    self.acknowledged(new Acknowledgement(delivered, 0, 0));
                 }
                 completion.succeeded();
             }

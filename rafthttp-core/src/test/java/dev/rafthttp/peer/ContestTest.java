@@ -253,4 +253,60 @@ class ContestTest {
 
         assertThat(contest.rivalOfPost(OTHER)).isEmpty();
     }
+
+    @Test
+    void shouldGiveTheProvedProcessBothLanesAndItsPostsWhenAStrangerHasWonTheContest() {
+        StreamOrigin stranger = instance("stranger", 1);
+        StreamOrigin member = instance("member", 2);
+        alive.add(stranger);
+        for (StreamType type : StreamType.values()) {
+            ask(type, stranger);
+        }
+        for (int i = 0; i <= Contest.MAX_WANTED; i++) {
+            assertThat(ask(StreamType.MESSAGE, member)).contains(stranger);
+        }
+        assertThat(contest.rivalOfPost(member)).contains(stranger);
+
+        contest.provedBy(StreamOrigin.digestOf("member"));
+
+        assertThat(contest.rivalOfPost(member)).isEmpty();
+        assertThat(ask(StreamType.MESSAGE, member)).isEmpty();
+        assertThat(open.values()).containsExactly(member);
+        assertThat(ask(StreamType.MSGAPP, member)).isEmpty();
+        assertOnlyAccepted(member, stranger);
+    }
+
+    @Test
+    void shouldRefuseThePostsOfASecondProcessWhenItKeepsAskingForTheStreamsOfTheProvedOne() {
+        StreamOrigin member = instance("member", 1);
+        contest.provedBy(StreamOrigin.digestOf("member"));
+        for (StreamType type : StreamType.values()) {
+            ask(type, member);
+        }
+
+        assertOnlyAccepted(member, instance("copy", 2));
+    }
+
+    @Test
+    void shouldLetTheRestartedInWhenAProbeHasProvedIt() {
+        contest.provedBy(StreamOrigin.digestOf("old"));
+        alive.add(instance("old", 1));
+        ask(StreamType.MESSAGE, instance("old", 1));
+
+        contest.provedBy(StreamOrigin.digestOf("new"));
+
+        assertThat(ask(StreamType.MESSAGE, instance("new", 2))).isEmpty();
+    }
+
+    private void assertOnlyAccepted(StreamOrigin member, StreamOrigin other) {
+        for (int i = 0; i < 100; i++) {
+            for (StreamType type : StreamType.values()) {
+                assertThat(ask(type, other)).contains(member);
+            }
+            time.advance(Duration.ofMillis(500));
+        }
+        assertThat(open.values()).containsExactly(member, member);
+        assertThat(contest.rivalOfPost(member)).isEmpty();
+        assertThat(contest.rivalOfPost(other)).contains(member);
+    }
 }

@@ -479,6 +479,10 @@ class FailureTest {
         PeerEnvironment usual = surroundings.environment();
         RaftCallback raft = RaftCallback.class.cast(Proxy.newProxyInstance(
                 FailureTest.class.getClassLoader(), new Class<?>[] {RaftCallback.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("acceptsUnknownTypes")) {
+                        // Asked when the peer is created.
+                        return false;
+                    }
                     told.add(method.getName());
                     throw failure;
                 }));

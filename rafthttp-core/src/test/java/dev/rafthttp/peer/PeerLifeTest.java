@@ -14,8 +14,10 @@ import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.member.Dialect;
+import dev.rafthttp.outbound.Acknowledgement;
 import dev.rafthttp.outbound.OutboundStream;
 import dev.rafthttp.outbound.StreamSink;
+import dev.rafthttp.outbound.StreamSink.WriteCompletion;
 import dev.rafthttp.outbound.WriterBench;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -43,8 +45,8 @@ class PeerLifeTest {
 
         for (int i = 0; i < 6; i++) {
             bench.surroundings.scheduler.advance(Duration.ofMillis(500));
-            first.acknowledged(0);
-            second.acknowledged(0);
+            first.acknowledged(new Acknowledgement(0, 0, 0));
+            second.acknowledged(new Acknowledgement(0, 0, 0));
         }
 
         assertThat(msgApp.writes().size()).isBetween(5, 6);
@@ -75,8 +77,8 @@ class PeerLifeTest {
 
         for (int i = 0; i < 100; i++) {
             bench.surroundings.scheduler.advance(Duration.ofMillis(100));
-            first.acknowledged(0);
-            second.acknowledged(0);
+            first.acknowledged(new Acknowledgement(0, 0, 0));
+            second.acknowledged(new Acknowledgement(0, 0, 0));
         }
 
         assertThat(msgApp.writes()).hasSizeBetween(19, 20);
@@ -89,7 +91,7 @@ class PeerLifeTest {
         bench.peer.start();
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
         bench.surroundings.scheduler.advance(Duration.ofMillis(millis));
-        stream.acknowledged(0);
+        stream.acknowledged(new Acknowledgement(0, 0, 0));
 
         bench.surroundings.scheduler.advance(Duration.ofMillis(1499));
         assertThat(message.closeCalls()).isZero();
@@ -123,7 +125,7 @@ class PeerLifeTest {
         assertThat(message.closeCalls()).isZero();
 
         // The acknowledgement that waited in the socket.
-        stream.acknowledged(0);
+        stream.acknowledged(new Acknowledgement(0, 0, 0));
         bench.surroundings.scheduler.advance(Duration.ofMillis(1000));
         bench.settle();
         assertThat(message.closeCalls()).isZero();
@@ -193,7 +195,7 @@ class PeerLifeTest {
         bench.send(TestMessages.heartbeat(1));
         assertThat(bench.status(Lane.MESSAGE).underWay()).isOne();
 
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
         assertThat(bench.status(Lane.MESSAGE).underWay()).isZero();
     }
 
@@ -288,7 +290,7 @@ class PeerLifeTest {
     void shouldSayWhatItKnowsOfItself() {
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
         bench.send(heartbeat(1), heartbeat(2));
-        stream.acknowledged(1);
+        stream.acknowledged(new Acknowledgement(1, 0, 0));
         bench.accept(StreamType.MESSAGE).receive(frames(heartbeat(3)));
         bench.peer.probed(new ProbeStatus(true, 5_000_000, 1_000));
 

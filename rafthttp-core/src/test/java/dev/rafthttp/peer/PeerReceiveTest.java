@@ -17,8 +17,10 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.coupling.StreamCoupler.Direction;
 import dev.rafthttp.error.PeerUnreachableException;
+import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.ledger.PeerLedger;
+import dev.rafthttp.member.Dialect;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
@@ -26,8 +28,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules for incoming messages. */
 class PeerReceiveTest {
@@ -75,6 +81,7 @@ class PeerReceiveTest {
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PROPOSALS_FULL, 903L));
         assertThat(receiver.delivered()).isEqualTo(4098);
+        assertThat(receiver.refused()).isEqualTo(903);
     }
 
     @Test
@@ -371,5 +378,32 @@ class PeerReceiveTest {
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 has been removed");
         assertThat(closed).containsExactly("closed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
+        if (asks) {
+            bench.raft.acceptUnknownTypes();
+        }
+        Peer peer = new Peer(
+                bench.surroundings.environment(),
+                PeerBench.ID,
+                List.of(PeerBench.URL),
+                Dialect.PUSH,
+                false,
+                bench.poster);
+        StreamReceiver receiver = peer.accept(StreamType.MESSAGE, new ScriptedInbound(), PeerBench.MAX_SILENCE);
+        // Type 99.
+        Message unknown = Message.parseFrom(new byte[] {0x08, 99});
+
+        receiver.receive(frames(unknown, heartbeat(1)));
+
+        assertThat(bench.raft.processed()).hasSize(asks ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
+        assertThat(receiver.delivered()).isEqualTo(asks ? 2 : 1);
+        assertThat(receiver.refused()).isEqualTo(asks ? 0 : 1);
+        assertThat(Objects.requireNonNull(peer.status().lanes().get(Lane.MESSAGE))
+                        .dropped())
+                .isEqualTo(asks ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
     }
 }
