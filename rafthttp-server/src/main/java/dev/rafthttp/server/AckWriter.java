@@ -1,5 +1,6 @@
 package dev.rafthttp.server;
 
+import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.member.MemberId;
@@ -38,6 +39,7 @@ final class AckWriter implements Callback {
     private final Output response;
     private final StreamReceiver receiver;
     private final MemberId peer;
+    private final boolean isFull;
     private final Clock clock;
     private final long tickNanos;
     private final long flowingNanos;
@@ -66,6 +68,7 @@ final class AckWriter implements Callback {
     }
 
     /**
+     * @param isFull whether the stream uses {@link Protocol#FULL_ACKS}
      * @param tickNanos how often {@link #tick} is called
      * @param onBroken called when a write has failed, so that the sender can no longer be answered
      */
@@ -73,6 +76,7 @@ final class AckWriter implements Callback {
             Output response,
             StreamReceiver receiver,
             MemberId peer,
+            boolean isFull,
             TransportConfig config,
             Clock clock,
             long tickNanos,
@@ -80,6 +84,7 @@ final class AckWriter implements Callback {
         this.response = response;
         this.receiver = receiver;
         this.peer = peer;
+        this.isFull = isFull;
         this.clock = clock;
         this.tickNanos = tickNanos;
         this.flowingNanos = config.ackInterval().toNanos();
@@ -163,10 +168,14 @@ final class AckWriter implements Callback {
         // it.
         long heartbeats = receiver.linkHeartbeats();
         long delivered = receiver.delivered();
-        long count = Math.max(1, Math.min(heartbeats - answeredHeartbeats, MAX_ACKS));
         acks.clear();
-        for (int i = 0; i < count; i++) {
-            acks.putLong(delivered);
+        if (isFull) {
+            acks.putLong(delivered).putLong(receiver.refused()).putLong(heartbeats);
+        } else {
+            long count = Math.max(1, Math.min(heartbeats - answeredHeartbeats, MAX_ACKS));
+            for (int i = 0; i < count; i++) {
+                acks.putLong(delivered);
+            }
         }
         answeredHeartbeats = heartbeats;
         writtenDelivered = delivered;

@@ -17,6 +17,7 @@ import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.PeerUrls;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.peer.ClusterCheck;
 import dev.rafthttp.peer.Peer;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.PeerRegistry;
@@ -26,12 +27,12 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
+import dev.rafthttp.server.connector.ClientTrust;
 import dev.rafthttp.server.connector.Visitors;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -40,6 +41,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,14 +69,17 @@ final class ClusterGuard {
     /** Decides which members the certificates of dialling peers may speak for. */
     private final MemberBinding binding;
 
+    private final ClientTrust trust;
+
     private final Map<Refusal, LogLimiter> logs = new EnumMap<>(Refusal.class);
 
-    ClusterGuard(PeerEnvironment environment, PeerRegistry registry) {
+    ClusterGuard(PeerEnvironment environment, PeerRegistry registry, ClientTrust trust) {
+        this.trust = trust;
         this.environment = environment;
         this.config = environment.config();
         this.callback = environment.callback();
         this.registry = registry;
-        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved);
+        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
         this.metrics = environment.metrics();
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
@@ -84,7 +91,7 @@ final class ClusterGuard {
     }
 
     /**
-     * Refuses a sender of another cluster, or of an incompatible version. The first check of every request.
+     * Refuses a sender that is not trusted, of another cluster, or of an incompatible version. The first check of every request.
      *
      * @return the version that the sender announces
      */
@@ -92,24 +99,21 @@ final class ClusterGuard {
         if (!registry.isRunning()) {
             throw new RefusedException(Refusal.NOT_RUNNING, "not started yet, or closed");
         }
-        ServerVersion theirs = version(request, Protocol.SERVER_VERSION);
-        ServerVersion theirMinimum = version(request, Protocol.MIN_CLUSTER_VERSION);
-        if (theirs.isBefore(config.minClusterVersion())) {
-            throw new RefusedException(
-                    Refusal.INCOMPATIBLE_VERSION,
-                    "its version " + theirs + " is below our minimum " + config.minClusterVersion());
+        checkTrusted(request);
+        Optional<ClusterCheck.Failure> failure = new ClusterCheck(
+                        config.clusterId(), config.minClusterVersion(), environment.announcedVersion())
+                .failureOf(request::getHeader);
+        if (failure.isPresent()) {
+            throw new RefusedException(failure.get().refusal(), failure.get().why());
         }
-        ServerVersion ours = environment.announcedVersion();
-        if (ours.isBefore(theirMinimum)) {
-            throw new RefusedException(
-                    Refusal.INCOMPATIBLE_VERSION, "our version " + ours + " is below its minimum " + theirMinimum);
+        return ClusterCheck.version(request.getHeader(Protocol.SERVER_VERSION));
+    }
+
+    private void checkTrusted(HttpServletRequest request) throws RefusedException {
+        Optional<String> untrusted = trust.refusal(Exchanges.metaData(request));
+        if (untrusted.isPresent()) {
+            throw new RefusedException(Refusal.CERTIFICATE_NOT_TRUSTED, untrusted.get());
         }
-        String cluster = request.getHeader(Protocol.CLUSTER_ID);
-        if (!config.clusterId().toString().equals(cluster)) {
-            throw new RefusedException(
-                    Refusal.CLUSTER_ID_MISMATCH, "its cluster is " + quoted(cluster) + ", ours " + config.clusterId());
-        }
-        return theirs;
     }
 
     /** Refuses an encoded body, because bodies are not decoded. */
@@ -119,20 +123,6 @@ final class ClusterGuard {
                 String why = "Content-Encoding " + quoted(encoding) + ": expected a body that is not encoded";
                 throw new RefusedException(Refusal.BODY_ENCODED, why, why);
             }
-        }
-    }
-
-    private static ServerVersion version(HttpServletRequest request, String header) throws RefusedException {
-        String text = request.getHeader(header);
-        if (text == null || text.isEmpty()) {
-            return ServerVersion.UNANNOUNCED;
-        }
-        try {
-            return ServerVersion.parse(text);
-        } catch (IllegalArgumentException e) {
-            // WIRE: etcd panics here, and cuts the connection.
-            throw new RefusedException(
-                    Refusal.INCOMPATIBLE_VERSION, header + " " + quoted(text) + " is not major.minor.patch", e);
         }
     }
 
@@ -167,8 +157,9 @@ final class ClusterGuard {
         return new RefusedException(Refusal.SENDER_NOT_FOUND, "member " + id + " is not a peer of this member");
     }
 
-    /** Refuses a sender that names itself as a peer, and does not have the certificate of that peer. */
+    /** Refuses a sender that is not trusted, or that names itself as a peer and does not have the certificate of that peer. */
     void checkName(HttpServletRequest request) throws RefusedException {
+        checkTrusted(request);
         Optional<Peer> peer = parse(request.getHeader(Protocol.SERVER_FROM)).flatMap(registry::find);
         if (peer.isPresent()) {
             checkCertificate(peer.get().id(), peer.get().urls().urls(), request);
@@ -177,16 +168,34 @@ final class ClusterGuard {
 
     /** Refuses a sender whose certificate is not that of the member for which it speaks. */
     private void checkCertificate(MemberId id, List<URI> urls, HttpServletRequest request) throws RefusedException {
-        if (binding.templates().isEmpty()) {
-            return;
-        }
-        Optional<X509Certificate> shown = Exchanges.certificate(request);
-        Optional<String> refusal =
-                shown.isEmpty() ? Optional.of("it shows no certificate") : binding.refusal(shown.get(), id, urls);
+        Optional<String> refusal = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
         if (refusal.isPresent()) {
             registry.find(id).ifPresent(Peer::impersonated);
-            String expected = "that of member " + id + " has the name " + binding.expected(id, urls);
-            throw new RefusedException(Refusal.CERTIFICATE_MISMATCH, refusal.get(), expected);
+            // The names stay out of the response: in a relay they are those of the next hops.
+            throw new RefusedException(Refusal.CERTIFICATE_MISMATCH, refusal.get(), "it is not that of member " + id);
+        }
+    }
+
+    private Optional<String> mismatch(MemberId id, List<URI> urls, X509Certificate[] chain) {
+        if (binding.templates().isEmpty()) {
+            return Optional.empty();
+        }
+        return chain.length == 0 ? Optional.of("it shows no certificate") : binding.refusal(chain[0], id, urls);
+    }
+
+    /**
+     * Closes a stream that a peer has dialled as soon as its certificate is no longer trusted, or no longer the peer's.
+     *
+     *
+     * @param over completed when the request is over
+     */
+    void closeWhenUntrusted(
+            Peer peer, ConnectionMetaData connection, CompletionStage<Void> over, Consumer<Throwable> close) {
+        X509Certificate[] chain = ClientTrust.chainOf(connection);
+        if (chain.length > 0) {
+            over.thenRun(peer.whileTrusted(() -> trust.refusal(connection)
+                    .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
+                    .ifPresent(why -> close.accept(new PeerUnreachableException(why)))));
         }
     }
 
@@ -306,7 +315,13 @@ final class ClusterGuard {
 
     private Peer senderOf(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
         if (head.isPresent()) {
-            return head.get();
+            // Again, because the peer may have been moved, removed or revoked while the body arrived.
+            MemberId id = head.get().id();
+            checkTrusted(request);
+            checkNotRemoved(id);
+            Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
+            checkCertificate(id, peer.urls().urls(), request);
+            return peer;
         }
         if (m.getFrom() == 0) {
             throw new RefusedException(
@@ -357,8 +372,14 @@ final class ClusterGuard {
         }
     }
 
-    /** Answers with a refusal. Logs it too, unless its limit is exceeded, and counts it if an {@link Error} is the cause. */
-    void refuse(HttpServletRequest request, HttpServletResponse response, RefusedException refused) throws IOException {
+    /**
+     * Responds with a refusal, without blocking. Logs it too, unless its limit is exceeded, and counts it if an {@link Error} is
+     * the cause.
+     *
+     * @param then run when the response has been written, or cannot be
+     */
+    void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
+        HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         if (Failures.isByError(refused)) {
             metrics.exchangeFailed();
         }
@@ -377,7 +398,18 @@ final class ClusterGuard {
                     refused.getMessage(),
                     suppressed);
         }
-        refused.respond(response);
+        refused.respond(exchange, then);
+    }
+
+    /** Responds with a refusal, and ends the exchange. */
+    void refuse(AsyncContext exchange, RefusedException refused) {
+        try {
+            refuse(exchange, refused, () -> Exchanges.complete(exchange));
+        } catch (RuntimeException | Error e) {
+            // There is no memory for the response, or Jetty has ended the request. The sender must not wait.
+            Exchanges.abort(exchange);
+            throw e;
+        }
     }
 
     /** The part of a header that is kept and logged, on one line; empty if there is none. */

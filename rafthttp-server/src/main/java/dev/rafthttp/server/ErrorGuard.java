@@ -43,18 +43,15 @@ final class ErrorGuard extends HttpServlet {
         }
     }
 
-    private static void end(HttpServletRequest request, HttpServletResponse response) throws IOException {
+    private static void end(HttpServletRequest request, HttpServletResponse response) {
         if (!request.isAsyncStarted() && !response.isCommitted()) {
             response.reset();
             response.setHeader("Connection", "close");
             response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
-            response.flushBuffer();
+
             return;
         }
-        Exchanges.connection(request).close();
-        if (request.isAsyncStarted()) {
-            Exchanges.complete(request.getAsyncContext());
-        }
+        Exchanges.abort(Exchanges.open(request));
     }
 
     private void log(HttpServletRequest request, Error cause) {

@@ -1,11 +1,10 @@
 package dev.rafthttp.server;
 
 import dev.rafthttp.peer.Refusal;
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Gives one small response to {@code GET}, and 405 to all other methods. {@code HttpServlet} itself would echo a
@@ -28,20 +27,23 @@ final class GetServlet extends HttpServlet {
     }
 
     @Override
-    protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
+    protected void service(HttpServletRequest request, HttpServletResponse response) {
         if (!request.getMethod().equals("GET")) {
             response.setHeader("Allow", "GET");
-            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only answers GET").respond(response);
+            AsyncContext exchange = Exchanges.open(request);
+            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only answers GET")
+                    .respond(exchange, () -> Exchanges.complete(exchange));
             return;
         }
         try {
             guard.checkName(request);
         } catch (RefusedException e) {
-            guard.refuse(request, response, e);
+            guard.refuse(Exchanges.open(request), e);
             return;
         }
-        byte[] body = reply.to(response).getBytes(StandardCharsets.UTF_8);
-        response.setContentLength(body.length);
-        response.getOutputStream().write(body);
+        // First, so that an error in it can still be answered with 503.
+        String body = reply.to(response);
+        AsyncContext exchange = Exchanges.open(request);
+        Exchanges.respond(exchange, body, () -> Exchanges.complete(exchange));
     }
 }

@@ -46,6 +46,7 @@ final class InboundPushStream implements ContentReader.Sink {
             StreamConnection connection,
             Peer peer,
             StreamReceiver receiver,
+            boolean hasFullAcks,
             StreamTicker ticker,
             PeerEnvironment environment) {
         this.exchange = exchange;
@@ -59,6 +60,7 @@ final class InboundPushStream implements ContentReader.Sink {
                 (bytes, ended) -> response.write(false, bytes, ended),
                 receiver,
                 peer.id(),
+                hasFullAcks,
                 environment.config(),
                 environment.scheduler(),
                 ticker.periodNanos(),
@@ -68,23 +70,19 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     /**
-     * Accepts the stream: asks for the body, and flushes the response's head. Called by the thread that handles the
-     * request.
+     * Accepts the stream: asks for the body, and flushes the response's head. Any thread; does not block.
      */
     void open() {
         // First, because the reader may reach the stream's end before this method returns.
         ticker.add(this);
         // WIRE: the sender waits for 100 before it sends a byte, and for 200 before it takes the stream as accepted.
         reader.start();
-        try {
-            exchange.getResponse().flushBuffer();
-        } catch (IOException e) {
-            // The reader fails for the same reason, and ends the request.
-            receiver.close(e);
-        }
-        opened = true;
-        acks.start();
-        reader.resume();
+        // If this fails, the reader fails for the same reason, and ends the request.
+        Exchanges.commit(exchange, () -> {
+            opened = true;
+            acks.start();
+            reader.resume();
+        });
     }
 
     /** Called at intervals, on the scheduler's thread. */

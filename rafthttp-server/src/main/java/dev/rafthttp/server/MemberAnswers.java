@@ -5,6 +5,7 @@ import dev.rafthttp.TransportConfig;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.PeerRegistry;
+import dev.rafthttp.peer.StreamOrigin;
 import jakarta.servlet.http.HttpServletResponse;
 import java.net.URI;
 import java.util.Comparator;
@@ -32,6 +33,12 @@ final class MemberAnswers {
 
     /** {@code GET /raft/probing}: that this member is alive, and its time; as the {@code probing} library's handler. */
     String probing(HttpServletResponse response) {
+        // WIRE: etcd sends none of these, and ignores them.
+        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
+        response.setHeader(Protocol.SERVER_FROM, config.memberId().toString());
+        response.setHeader(
+                Protocol.INSTANCE_DIGEST,
+                StreamOrigin.digestOf(registry.instance().toString()));
         response.setContentType("application/json");
         // WIRE: an Instant prints as RFC 3339, in UTC, which Go's time.Time reads.
         return "{\"OK\":true,\"Now\":\"" + environment.scheduler().now() + "\"}\n";

@@ -24,16 +24,14 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One message that arrives by {@code POST /raft}: collects it, gives it to Raft, and answers. */
 final class MessagePost implements ContentReader.Sink {
-    private static final Logger LOG = LoggerFactory.getLogger(MessagePost.class);
 
     /**
      * Enough for a heartbeat or a vote. For a larger body the buffer grows with the bytes that have arrived, whatever
@@ -105,13 +103,14 @@ final class MessagePost implements ContentReader.Sink {
         return true;
     }
 
-    private void refuseEarly(RefusedException refused) throws IOException {
+    private void refuseEarly(RefusedException refused) {
         // Released first, because a response needs memory too.
         body = ByteString.newOutput(0);
         charge.close();
-        respond(refused);
-        exchange.getResponse().flushBuffer();
-        rest = RefusedBody.linger(exchange, connection, environment.scheduler());
+        CompletableFuture<Void> written = new CompletableFuture<>();
+        guard.refuse(exchange, refused, () -> written.complete(null));
+        rest = RefusedBody.linger(
+                exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
     }
 
     private static RefusedException noRoom(OutOfMemoryError cause) {
@@ -191,27 +190,13 @@ final class MessagePost implements ContentReader.Sink {
                                     Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
         } catch (OutOfMemoryError e) {
             // There is no memory for a response either. The sender must not wait for one.
-            connection.getConnection().getEndPoint().close();
+            Exchanges.abort(exchange);
         }
     }
 
     private void refuse(RefusedException refused) {
         charge.close();
-        try {
-            respond(refused);
-        } finally {
-            // Also if there is no memory for the response. The connection is then closed.
-            Exchanges.complete(exchange);
-        }
-    }
-
-    private void respond(RefusedException refused) {
-        try {
-            guard.refuse(
-                    (HttpServletRequest) exchange.getRequest(), (HttpServletResponse) exchange.getResponse(), refused);
-        } catch (IOException e) {
-            LOG.debug("the sender was gone before it got the response {}", refused.refusal(), e);
-        }
+        guard.refuse(exchange, refused);
     }
 
     private Message parse() throws RefusedException {

@@ -6,7 +6,6 @@ import dev.rafthttp.outbound.StreamSink;
 import jakarta.servlet.AsyncContext;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
-import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class OutboundPullStream implements StreamSink, Callback {
     private final AsyncContext exchange;
     private final Response response;
-    private final EndPoint connection;
+    private final Runnable cutter;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private final AtomicReference<@Nullable WriteCompletion> write = new AtomicReference<>();
 
@@ -37,11 +36,14 @@ final class OutboundPullStream implements StreamSink, Callback {
         CLOSED
     }
 
-    /** @param response the response, whose head has been sent */
-    OutboundPullStream(AsyncContext exchange, Response response, EndPoint connection) {
+    /**
+     * @param response the response, whose headers have been sent
+     * @param cutter breaks the request off; see {@link Exchanges#cutter}
+     */
+    OutboundPullStream(AsyncContext exchange, Response response, Runnable cutter) {
         this.exchange = exchange;
         this.response = response;
-        this.connection = connection;
+        this.cutter = cutter;
     }
 
     @Override
@@ -89,7 +91,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         });
         if (before == State.WRITING || before == State.IDLE) {
             try {
-                connection.close();
+                cutter.run();
             } finally {
                 // Not before, or the reader would see a proper end.
                 if (!state.compareAndSet(State.CLOSING, State.CUT)) {
@@ -142,6 +144,6 @@ final class OutboundPullStream implements StreamSink, Callback {
 
     @Override
     public String toString() {
-        return "pull stream to " + connection.getRemoteSocketAddress() + ", " + state;
+        return "response with a stream, " + state;
     }
 }

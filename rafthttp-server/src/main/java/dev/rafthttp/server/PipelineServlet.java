@@ -54,8 +54,7 @@ final class PipelineServlet extends HttpServlet {
                     request.getContentLengthLong());
             new ContentReader(Exchanges.body(request), readers, post).start();
         } catch (RefusedException e) {
-            guard.refuse(request, response, e);
-            RefusedBody.discard(request, response, environment);
+            new RefusedBody(environment, guard).refusePost(request, e);
         }
     }
 }

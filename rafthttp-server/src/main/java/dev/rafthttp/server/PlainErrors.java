@@ -9,7 +9,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /** Answers unknown paths, and requests that Jetty refuses, with one line of plain text, as Go's server does. */
-final class PlainErrors implements Request.Handler {
+public final class PlainErrors implements Request.Handler {
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
         int status = response.getStatus();

@@ -1,7 +1,10 @@
 package dev.rafthttp.server;
 
+import dev.rafthttp.Protocol;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.jetty.Selectors;
 import dev.rafthttp.jetty.TransportRuntime;
+import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.Clock;
 import dev.rafthttp.runtime.CloseDeadline;
 import dev.rafthttp.runtime.TlsReloader;
@@ -14,11 +17,15 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -45,6 +52,10 @@ public final class RaftHttpServer implements AutoCloseable {
      */
     private static final int IDLE_STREAM_TIMEOUTS = 4;
 
+    /** WIRE: members do not name their cluster when they ask for these. */
+    private static final Set<String> ANONYMOUS_PATHS = Set.of(
+            Protocol.PROBING_PATH, Protocol.VERSION_PATH, Protocol.MEMBERS_PATH, Protocol.DOWNGRADE_ENABLED_PATH);
+
     private static final PlainErrors ERRORS = new PlainErrors();
 
     private final TransportConfig config;
@@ -55,7 +66,7 @@ public final class RaftHttpServer implements AutoCloseable {
 
     private final PeerConnectors connectors;
     private final AnswersUnderWay responses;
-    private @Nullable Server jetty;
+    private volatile @Nullable Server jetty;
     private List<URI> bound = List.of();
     private List<URI> urls = List.of();
 
@@ -106,7 +117,7 @@ public final class RaftHttpServer implements AutoCloseable {
             return;
         }
         Server server = new Server(threads);
-        server.setHandler(connectors.before(responses));
+        server.setHandler(connectors.before(this::mayBeMember, responses));
         server.setErrorHandler(ERRORS);
         List<URI> taken = new ArrayList<>();
         try {
@@ -134,6 +145,11 @@ public final class RaftHttpServer implements AutoCloseable {
         }
         urls = bound;
         LOG.info("member {} listens at {}{}", config.memberId(), urls, connectors.asks());
+    }
+
+    private boolean mayBeMember(Request request) {
+        return ANONYMOUS_PATHS.contains(String.valueOf(request.getHttpURI().getPath()))
+                || Refusal.isFromMember(config.clusterId(), request.getHeaders()::get);
     }
 
     private ServletContextHandler handler() {
@@ -194,6 +210,12 @@ public final class RaftHttpServer implements AutoCloseable {
     /** How many requests were answered with a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return connectors.refusedRequests();
+    }
+
+    /** The selector threads, by a description; none unless the server runs. */
+    public Map<String, Executor> selectors() {
+        Server server = jetty;
+        return server == null ? Map.of() : Selectors.of("server", server);
     }
 
     /** How many connections of peers are open now. */

@@ -6,7 +6,10 @@ import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.PeerRegistry;
 import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.runtime.TlsReloader;
+import dev.rafthttp.server.connector.ClientTrust;
 import jakarta.servlet.http.HttpServlet;
+import java.util.Optional;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletHolder;
 
@@ -29,16 +32,21 @@ public final class RaftServlets {
 
     /** Makes servlets that take no snapshots with databases, {@link SnapshotReceiver#NONE}. */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
-        this(environment, registry, SnapshotReceiver.NONE);
+        this(environment, registry, SnapshotReceiver.NONE, Optional.empty());
     }
 
     /**
      * @param environment what the peers in the registry share
      * @param registry the peers whose streams and posts are accepted
      * @param snapshotReceiver takes snapshots with their databases
+     * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
      */
-    public RaftServlets(PeerEnvironment environment, PeerRegistry registry, SnapshotReceiver snapshotReceiver) {
-        this.guard = new ClusterGuard(environment, registry);
+    public RaftServlets(
+            PeerEnvironment environment,
+            PeerRegistry registry,
+            SnapshotReceiver snapshotReceiver,
+            Optional<TlsReloader> tls) {
+        this.guard = new ClusterGuard(environment, registry, new ClientTrust(tls));
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
         this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);

@@ -1,12 +1,13 @@
 package dev.rafthttp.server;
 
+import dev.rafthttp.Protocol;
 import dev.rafthttp.coupling.RefusingAnswer;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.LogText;
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** A request is refused. The message is for this member's log; the sender gets the {@link #body}. */
@@ -79,25 +80,27 @@ final class RefusedException extends Exception {
     /**
      * Answers as the other member did, or in the form of Go's {@code http.Error}: one line of plain text, which browsers do
      * not interpret.
+     *
+     * @param then as in {@link Exchanges#respond}
      */
-    void respond(HttpServletResponse response) throws IOException {
+    void respond(AsyncContext exchange, Runnable then) {
+        HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
         response.setStatus(status());
         if (passedOn == null) {
             response.setContentType("text/plain;charset=utf-8");
             response.setHeader("X-Content-Type-Options", "nosniff");
-            write(response, body + "\n");
+            Exchanges.respond(exchange, body + "\n", then);
         } else {
             passedOn.headers().forEach((name, values) -> {
-                response.setHeader(name, values.get(0));
-                values.stream().skip(1).forEach(value -> response.addHeader(name, value));
+                if (!name.equalsIgnoreCase(Protocol.SERVER_VERSION)) {
+                    response.setHeader(name, values.get(0));
+                    values.stream().skip(1).forEach(value -> response.addHeader(name, value));
+                } else if (ServerVersion.isWellFormed(values.get(0))) {
+                    // WIRE: etcd reads the version before the status, and a malformed one ends its process.
+                    response.setHeader(name, ServerVersion.withoutPrefix(values.get(0)));
+                }
             });
-            write(response, passedOn.body());
+            Exchanges.respond(exchange, passedOn.body(), then);
         }
-    }
-
-    private static void write(HttpServletResponse response, String text) throws IOException {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        response.setContentLength(bytes.length);
-        response.getOutputStream().write(bytes);
     }
 }

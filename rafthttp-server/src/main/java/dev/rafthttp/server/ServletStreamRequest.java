@@ -15,10 +15,12 @@ import dev.rafthttp.peer.Refusal.Asked;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
-import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Request;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +36,9 @@ final class ServletStreamRequest implements StreamRequest {
     private final Direction direction;
     private final ServletContextRequest core;
     private final AsyncContext exchange;
+    private final ConnectionMetaData connection;
+    private final Runnable cutter;
+    private final CompletableFuture<Void> over = new CompletableFuture<>();
     private final AtomicBoolean answered = new AtomicBoolean();
 
     ServletStreamRequest(
@@ -52,6 +57,9 @@ final class ServletStreamRequest implements StreamRequest {
         this.direction = direction;
         this.core = ServletContextRequest.getServletContextRequest(request);
         this.exchange = Exchanges.open(request);
+        this.connection = core.getConnectionMetaData();
+        this.cutter = Exchanges.cutter(exchange);
+        Request.addCompletionListener(core, failure -> over.complete(null));
     }
 
     @Override
@@ -65,23 +73,20 @@ final class ServletStreamRequest implements StreamRequest {
             } else {
                 acceptPull();
             }
-        } catch (IOException e) {
-            LOG.debug("peer {} was gone before its {} stream was open", peer.id(), type.label(), e);
-            Exchanges.complete(exchange);
         } catch (RuntimeException | Error e) {
             // The caller logs it. The peer must not wait for a stream that nobody writes.
-            endPoint().close();
+            cutter.run();
             Exchanges.complete(exchange);
             throw e;
         }
     }
 
     /** The request's body carries the peer's messages. */
-    private void acceptPush() throws IOException {
-        StreamConnection connection = new StreamConnection(endPoint(), type, peer);
+    private void acceptPush() {
+        StreamConnection stream = new StreamConnection(cutter, connection.getRemoteSocketAddress(), type, peer);
         StreamReceiver receiver;
         try {
-            receiver = peer.accept(type, connection, environment.config().streamTimeout());
+            receiver = peer.accept(type, stream, environment.config().streamTimeout());
         } catch (PeerUnreachableException removedMeanwhile) {
             refuse(guard.peerIsGone(removedMeanwhile));
             return;
@@ -89,7 +94,12 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             log("peer {} at {} opened its {} stream{}");
             response().setContentType(Protocol.OCTETS);
-            new InboundPushStream(exchange, core, connection, peer, receiver, ticker, environment).open();
+            boolean hasFullAcks = core.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
+            if (hasFullAcks) {
+                response().setHeader(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
+            }
+            guard.closeWhenUntrusted(peer, connection, over, receiver::close);
+            new InboundPushStream(exchange, core, stream, peer, receiver, hasFullAcks, ticker, environment).open();
         } catch (Error e) {
             // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
             receiver.close(e);
@@ -103,48 +113,43 @@ final class ServletStreamRequest implements StreamRequest {
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
-        // WIRE: the peer waits for the head. The head must not wait for the first frame.
-        try {
-            response().flushBuffer();
-        } catch (IOException e) {
-            // The stream is attached nevertheless: its first write fails, and closes the stream in the usual way.
-            LOG.debug("peer {} was gone before its {} stream was open", peer.id(), type.label(), e);
-        }
-        log("peer {} at {} reads its {} stream{}");
-        OutboundPullStream sink = new OutboundPullStream(
-                exchange, core.getServletContextResponse().getWrapped(), endPoint());
-        peer.attach(type, sink, false);
+        OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), cutter);
+        // WIRE: the peer waits for the headers, which must not wait for the first frame. If they cannot be written, the
+        // stream's first write fails too, and closes it in the usual way.
+        Exchanges.commit(exchange, () -> {
+            log("peer {} at {} reads its {} stream{}");
+            guard.closeWhenUntrusted(peer, connection, over, peer.attach(type, sink, false)::close);
+        });
     }
 
     private void log(String line) {
         peer.streamLine(type)
-                .ifPresent(end -> LOG.info(line, peer.id(), endPoint().getRemoteSocketAddress(), type.label(), end));
-    }
-
-    private EndPoint endPoint() {
-        return core.getConnectionMetaData().getConnection().getEndPoint();
+                .ifPresent(end -> LOG.info(line, peer.id(), connection.getRemoteSocketAddress(), type.label(), end));
     }
 
     @Override
     public void refuse(RaftTransportException cause) {
         if (answered.compareAndSet(false, true)) {
-            Refusal refusal = Refusal.of(Asked.STREAM, cause).orElse(Refusal.PEER_UNREACHABLE);
-            refuse(
-                    cause.getCause() instanceof RefusingAnswer reply
-                            ? new RefusedException(refusal, reply, cause)
-                            : new RefusedException(refusal, cause.getMessage(), cause));
+            refuse(refusalFor(cause));
         }
     }
 
-    private void refuse(RefusedException refused) {
-        try {
-            guard.refuse((HttpServletRequest) exchange.getRequest(), response(), refused);
-        } catch (IOException e) {
-            LOG.debug("peer {} was gone before it got the response {}", peer.id(), refused.refusal(), e);
-        } finally {
-            // Also if there is no memory for the response. The connection is then closed.
-            Exchanges.complete(exchange);
+    /** In a relay the cause may be the response of the next hop, which is passed on. */
+    private static RefusedException refusalFor(RaftTransportException cause) {
+        Refusal refusal = Refusal.of(Asked.STREAM, cause).orElse(Refusal.PEER_UNREACHABLE);
+        if (!(cause.getCause() instanceof RefusingAnswer reply)) {
+            return new RefusedException(refusal, cause.getMessage(), cause);
         }
+        // WIRE: etcd takes any 410 for its removal, and any 200 for its stream.
+        boolean wouldMislead = HttpStatus.isSuccess(reply.status())
+                || (refusal != Refusal.REMOVED_MEMBER && Refusal.mayMeanRemoval(reply.status()));
+        return wouldMislead
+                ? new RefusedException(Refusal.NOT_A_MEMBER, cause.getMessage(), "it answered " + reply.status(), cause)
+                : new RefusedException(refusal, reply, cause);
+    }
+
+    private void refuse(RefusedException refused) {
+        guard.refuse(exchange, refused);
     }
 
     private HttpServletResponse response() {

@@ -32,6 +32,7 @@ final class SnapshotBody extends InputStream {
     private final BodyPace pace;
     private long bytes;
     private boolean atEnd;
+    private Check lastCheck = () -> {};
     private volatile boolean over;
 
     SnapshotBody(InputStream in, BodyPace pace) {
@@ -59,7 +60,7 @@ final class SnapshotBody extends InputStream {
             Message message = Message.parseFrom(coded);
             // This parser stops at the end of a group that has not begun. By its contract, the caller checks for that.
             coded.checkLastTagWas(0);
-            return message;
+            return DecodedSize.compact(message, encoded.size());
         } catch (NoRoomException e) {
             throw new RefusedException(Refusal.SNAPSHOT_NO_ROOM, e.getMessage(), e);
         } catch (OutOfMemoryError e) {
@@ -124,6 +125,24 @@ final class SnapshotBody extends InputStream {
         }
     }
 
+    /** A check that the request may still be taken. */
+    interface Check {
+        void run() throws RefusedException;
+    }
+
+    /** Makes the read that finds the end of the data fail, unless a check passes then. */
+    void checkAtEnd(Check check) {
+        lastCheck = check;
+    }
+
+    private void runLastCheck() throws IOException {
+        try {
+            lastCheck.run();
+        } catch (RefusedException e) {
+            throw new IOException(e.refusal().words(), e);
+        }
+    }
+
     /** How many bytes of the message and the database were read. */
     long bytes() {
         return bytes;
@@ -143,6 +162,7 @@ final class SnapshotBody extends InputStream {
         pace.waits();
         int read = in.read(target, offset, length);
         if (read < 0) {
+            runLastCheck();
             atEnd = true;
         } else {
             bytes += read;

@@ -71,23 +71,16 @@ final class SnapshotServlet extends HttpServlet {
             if (e.refusal() == Refusal.SNAPSHOT_NO_MESSAGE) {
                 Visitors.unusable(Exchanges.metaData(request));
             }
-            guard.refuse(request, response, e);
-            RefusedBody.discard(request, response, environment);
+            new RefusedBody(environment, guard).refusePost(request, e);
         }
     }
 
     private void respond(AsyncContext exchange, @Nullable Throwable failure) {
-        HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
-        try {
-            if (failure == null) {
-                response.setStatus(HttpServletResponse.SC_NO_CONTENT);
-            } else {
-                guard.refuse((HttpServletRequest) exchange.getRequest(), response, refusalFor(Failures.cause(failure)));
-            }
-        } catch (IOException e) {
-            LOG.debug("the sender was gone before it got the response to its snapshot", e);
-        } finally {
+        if (failure == null) {
+            ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
             Exchanges.complete(exchange);
+        } else {
+            guard.refuse(exchange, refusalFor(Failures.cause(failure)));
         }
     }
 
@@ -122,6 +115,8 @@ final class SnapshotServlet extends HttpServlet {
             throws RefusedException {
         Message message = body.readMessage(environment.config().maxPostBytes(), charge);
         SnapshotReceipt receipt = begin(message, guard.checkSnapshot(message, sender, request));
+        // The sender may be removed or move while its data arrives.
+        body.checkAtEnd(() -> guard.checkSnapshot(message, sender, request));
         CompletionStage<Void> taken;
         try {
             taken = take(message, body);

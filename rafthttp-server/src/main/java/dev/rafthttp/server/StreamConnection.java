@@ -10,7 +10,6 @@ import dev.rafthttp.peer.Peer;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +24,7 @@ import org.slf4j.event.Level;
 final class StreamConnection implements InboundStream {
     private static final Logger LOG = LoggerFactory.getLogger(StreamConnection.class);
 
-    private final EndPoint endPoint;
+    private final Runnable cutter;
     private final SocketAddress address;
     private final StreamType type;
     private final Peer peer;
@@ -47,9 +46,10 @@ final class StreamConnection implements InboundStream {
         RELEASED
     }
 
-    StreamConnection(EndPoint endPoint, StreamType type, Peer peer) {
-        this.endPoint = endPoint;
-        this.address = endPoint.getRemoteSocketAddress();
+    /** @param cutter breaks the request off; see {@link Exchanges#cutter} */
+    StreamConnection(Runnable cutter, SocketAddress address, StreamType type, Peer peer) {
+        this.cutter = cutter;
+        this.address = address;
         this.type = type;
         this.peer = peer;
     }
@@ -80,7 +80,7 @@ final class StreamConnection implements InboundStream {
 
     private void cut() {
         try {
-            endPoint.close();
+            cutter.run();
         } finally {
             completeIfSecond();
         }

@@ -62,8 +62,7 @@ final class StreamServlet extends HttpServlet {
                     new ServletStreamRequest(environment, guard, ticker, peer, wish.type, wish.direction, request);
             environment.coupler().requested(peer.id(), wish.type, wish.direction, opening);
         } catch (RefusedException e) {
-            guard.refuse(request, response, e);
-            RefusedBody.discardStream(request, response, environment);
+            new RefusedBody(environment, guard).refuseStream(request, e);
         }
     }
 

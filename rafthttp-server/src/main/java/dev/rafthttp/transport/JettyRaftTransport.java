@@ -17,9 +17,13 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A whole transport over Jetty: a {@link PeerManager}, which sends, that also listens. Both halves share one
@@ -29,6 +33,8 @@ import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
  * {@link #mountOn} puts its servlets into the user's server. A node that only sends needs {@link PeerManager} alone.
  */
 public final class JettyRaftTransport extends PeerManager {
+    private static final Logger LOG = LoggerFactory.getLogger(JettyRaftTransport.class);
+
     private final TransportRuntime runtime;
     private final RaftServlets servlets;
     private final RaftHttpServer server;
@@ -43,7 +49,7 @@ public final class JettyRaftTransport extends PeerManager {
     private JettyRaftTransport(Builder builder, TransportRuntime runtime) {
         super(runtime);
         this.runtime = runtime;
-        servlets = new RaftServlets(runtime.environment(), registry(), builder.snapshotReceiver);
+        servlets = new RaftServlets(runtime.environment(), registry(), builder.snapshotReceiver, runtime.tls());
         server = new RaftHttpServer(runtime, servlets, builder.addresses);
     }
 
@@ -136,10 +142,18 @@ public final class JettyRaftTransport extends PeerManager {
      * Puts the transport's servlets, {@code /raft} and below, into a user's own server. Until {@link #start} they
      * answer 503.
      *
+     * <p>The connections are that server's, so it has to limit them: of {@link TransportConfig#access} only the minimum rate
+     * of bodies applies, and a warning says so. Its connector also does the TLS handshake. If {@link TransportConfig#tls}
+     * requires client certificates, the connector must ask for them, and the transport checks them by its own files.
+     * Over HTTP/2, a stream that ends resets only its own HTTP/2 stream.
+     *
      * @param context must be at the root, because peers expect {@code /raft} there. The idle timeout of its server must
      *     be longer than the configured stream timeout
      */
     public void mountOn(ServletContextHandler context) {
+        LOG.warn(
+                "member {} is mounted in another server, which has to limit connections, header timeouts and request rates itself: the transport's own limits apply only where it listens",
+                runtime.environment().config().memberId());
         servlets.addTo(context);
     }
 
@@ -169,7 +183,7 @@ public final class JettyRaftTransport extends PeerManager {
 
     /**
      * How many connections to those addresses were closed because of {@link TransportConfig#access}, by reason, such as
-     * {@code slow_head}; reasons that never applied are absent.
+     * {@code slow_headers}; reasons that never applied are absent.
      */
     public SortedMap<String, Long> refusedConnections() {
         return server.refusedConnections();
@@ -178,6 +192,13 @@ public final class JettyRaftTransport extends PeerManager {
     /** How many requests were answered with a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return server.refusedRequests();
+    }
+
+    @Override
+    public Map<String, Executor> threads() {
+        Map<String, Executor> threads = super.threads();
+        threads.putAll(server.selectors());
+        return threads;
     }
 
     /**

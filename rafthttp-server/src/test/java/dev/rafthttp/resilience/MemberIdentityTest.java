@@ -133,8 +133,7 @@ class MemberIdentityTest {
 
         assertThat(responses)
                 .allSatisfy(response -> assertThat(response)
-                        .isEqualTo(
-                                REFUSED + "\ncertificate of another member (that of member 2 has the name localhost)"));
+                        .isEqualTo(REFUSED + "\ncertificate of another member (it is not that of member 2)"));
         // Without a name in the head, the certificate could be checked only after the body has taken memory.
         assertThat(List.of(
                         ask(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),

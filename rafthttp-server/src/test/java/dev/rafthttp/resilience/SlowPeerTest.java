@@ -3,8 +3,11 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -51,6 +54,31 @@ class SlowPeerTest {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(lastReport())
                         .hasValueSatisfying(report -> assertThat(report.slow()).isFalse()));
+    }
+
+    @Test
+    void shouldGoOnMeasuringRoundTripsWhenThePeerHasRefusedAMessage() {
+        a.addPeer(b, link.url());
+        b.addPeer(a, a.url());
+        await().until(() -> a.isAttached(b.id(), Lane.MESSAGE));
+        b.removedIds.add(new MemberId(9));
+
+        // Sent again if a busy machine ends the stream.
+        await().until(() -> {
+            a.transport().send(TestMember.message(MessageType.MsgProp, 9, 2, 1));
+            return b.statusOf(a.id()).lanes().get(Lane.MESSAGE).dropped().containsKey(DropReason.FROM_REMOVED);
+        });
+        link.delay(Duration.ofMillis(100));
+        await().until(() -> roundTrip().toMillis() >= 200);
+        link.delay(Duration.ZERO);
+
+        await().until(() -> roundTrip().toMillis() < 200);
+        await().until(() ->
+                a.statusOf(b.id()).link().filter(status -> !status.slow()).isPresent());
+    }
+
+    private Duration roundTrip() {
+        return Duration.ofNanos(a.statusOf(b.id()).lanes().get(Lane.MESSAGE).roundTripP50Nanos());
     }
 
     private Optional<LinkStatus> lastReport() {

@@ -20,7 +20,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -42,6 +44,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     final Backpressure room;
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();
+    final Set<MemberId> removedIds = ConcurrentHashMap.newKeySet();
     final Queue<LinkStatus> slow = new ConcurrentLinkedQueue<>();
     final Queue<RemovedMemberException> removed = new ConcurrentLinkedQueue<>();
 
@@ -113,7 +116,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
 
     @Override
     public boolean isIdRemoved(MemberId member) {
-        return false;
+        return removedIds.contains(member);
     }
 
     @Override

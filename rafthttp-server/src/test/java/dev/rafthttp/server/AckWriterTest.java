@@ -8,6 +8,7 @@ import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.runtime.Scheduler;
+import dev.rafthttp.runtime.Scheduler.Cancellable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -116,7 +117,7 @@ class AckWriterTest {
         receiver = member.peers
                 .get(ReceivingMember.PEER)
                 .accept(StreamType.MESSAGE, new ScriptedInbound(), config.streamTimeout());
-        acks = new AckWriter(out, receiver, ReceivingMember.PEER, config, clock, TICK.toNanos(), broken::add);
+        acks = new AckWriter(out, receiver, ReceivingMember.PEER, false, config, clock, TICK.toNanos(), broken::add);
         acks.start();
     }
 
@@ -246,7 +247,7 @@ class AckWriterTest {
     @Test
     void shouldWriteNothingBeforeTheHeadHasBeenFlushed() {
         AckWriter early =
-                new AckWriter(out, receiver, ReceivingMember.PEER, config(), clock, TICK.toNanos(), broken::add);
+                new AckWriter(out, receiver, ReceivingMember.PEER, false, config(), clock, TICK.toNanos(), broken::add);
         receiveLinkHeartbeats(1);
         early.tick();
         assertThat(out.written).isEmpty();
@@ -303,7 +304,14 @@ class AckWriterTest {
     @FieldSource("FAILURES")
     void shouldStillEndTheResponseWhenItsOwnerThrowsAtTheNewsThatItIsBroken(Throwable failure) {
         acks = new AckWriter(
-                out, receiver, ReceivingMember.PEER, config(), clock, TICK.toNanos(), cause -> sneakyThrow(failure));
+                out,
+                receiver,
+                ReceivingMember.PEER,
+                false,
+                config(),
+                clock,
+                TICK.toNanos(),
+                cause -> sneakyThrow(failure));
         acks.start();
         out.failing = true;
         receiveMessages(1);

@@ -2,12 +2,18 @@ package dev.rafthttp.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportConfig;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.server.ScriptedPeer.Request;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The return path of push streams: what is acknowledged, and when. */
 class AcknowledgementTest {
@@ -107,6 +113,32 @@ class AcknowledgementTest {
             for (int i = 0; i < 10; i++) {
                 free.sendChunk(frames.linkHeartbeats(1));
                 assertThat(free.readAck()).isZero();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"full-acks, true", "'later, full-acks', true", "later, false", ", false"})
+    void shouldCountRefusedMessagesAndLinkHeartbeatsOnlyWhenFullAcksAreOffered(@Nullable String offer, boolean isFull)
+            throws Exception {
+        start(NEVER, NEVER);
+        Frames frames = new Frames(StreamType.MESSAGE);
+        Message misdirected = frames.message(2).toBuilder().setTo(9).build();
+        Request request = Request.stream(StreamType.MESSAGE).without("Expect");
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            peer.send((offer == null ? request : request.with(Protocol.EXTENSIONS, offer)).bytes());
+            assertThat(peer.readHead().headers().get("x-rafthttp-extensions")).isEqualTo(isFull ? "full-acks" : null);
+
+            for (int round = 1; round <= 2; round++) {
+                peer.sendChunk(
+                        frames.of(frames.message(1), misdirected, misdirected, frames.message(3), frames.message(4)));
+                peer.sendChunk(frames.linkHeartbeats(1));
+
+                assertThat(peer.readAck()).as("delivered").isEqualTo(3L * round);
+                if (isFull) {
+                    assertThat(peer.readAck()).as("refused").isEqualTo(2L * round);
+                    assertThat(peer.readAck()).as("link heartbeats").isEqualTo(round);
+                }
             }
         }
     }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.server.ScriptedPeer.Request;
 import java.io.IOException;
 import java.time.Duration;
@@ -104,36 +105,95 @@ class CrowdTest {
     private static final AccessLimits ONE_PER_SECOND = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 1);
 
     private static final byte[] NO_MESSAGE = {-1};
+    private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
 
     @Test
-    void shouldLetASenderWaitSoonWhenItsPostsAreNoMessages() throws Exception {
+    void shouldLetAConnectionWaitSoonWhenItsPostsAreNoMessages() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
-        for (int i = 0; i < 10; i++) {
-            assertThat(ScriptedPeer.exchange(member, Request.post(NO_MESSAGE.length), NO_MESSAGE)
-                            .status())
-                    .isEqualTo(400);
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            for (int i = 0; i < 12 && member.refused().isEmpty(); i++) {
+                peer.send(Request.post(NO_MESSAGE.length).bytes());
+                peer.send(NO_MESSAGE);
+                assertThat(peer.readResponse().status()).isEqualTo(400);
+                assertThat(i >= 10 || member.refused().isEmpty()).isTrue();
+            }
         }
-        assertThat(member.refused()).isEmpty();
-
-        ScriptedPeer.exchange(member, Request.post(NO_MESSAGE.length), NO_MESSAGE);
 
         assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
     }
 
-    @Test
-    void shouldLetASenderWaitSoonWhenItsStreamsAreNoFrames() throws Exception {
+    /** Each of these streams counts as a hundred requests of its address, which may send a thousand at once. */
+    private void useUpTheRateOfTheAddress() throws IOException {
         member.close();
         member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
         for (int i = 0; i < 11; i++) {
-            assertThat(member.refused()).isEmpty();
             try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
                 peer.sendChunk(NO_MESSAGE);
                 peer.readToEndOfConnection();
             }
         }
+    }
+
+    @Test
+    void shouldLetRequestsOfNoMemberWaitWhenTheirAddressHasSentStreamsThatAreNoFrames() throws Exception {
+        useUpTheRateOfTheAddress();
+        assertThat(member.refused()).isEmpty();
+
+        ScriptedPeer.exchange(member, Request.post(0).with(Protocol.CLUSTER_ID, "beef"), new byte[0]);
 
         assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+    }
+
+    @Test
+    void shouldDelayNoRequestOfAMemberWhenAnotherClientHasUsedUpTheRateOfItsAddress() throws Exception {
+        useUpTheRateOfTheAddress();
+        Request probe = new Request("GET", Protocol.PROBING_PATH).without(Protocol.CLUSTER_ID);
+
+        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
+                        .status())
+                .isEqualTo(204);
+        assertThat(ScriptedPeer.exchange(member, probe, new byte[0]).status()).isEqualTo(200);
+        ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
+
+        assertThat(member.refused()).isEmpty();
+    }
+
+    @Test
+    void shouldLimitTheGetsOfAConnectionButNotThePostsWhenAMemberSendsMany() throws Exception {
+        member.close();
+        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            for (int i = 0; i < 1200; i++) {
+                peer.send(Request.post(VOTE.length).bytes());
+                peer.send(VOTE);
+                assertThat(peer.readResponse().status()).isEqualTo(204);
+                assertThat(member.refused()).isEmpty();
+            }
+            for (int i = 0; i < 1200 && member.refused().isEmpty(); i++) {
+                peer.send(new Request("GET", Protocol.VERSION_PATH).bytes());
+                assertThat(peer.readResponse().status()).isEqualTo(200);
+            }
+        }
+        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+    }
+
+    @Test
+    void shouldCloseTheLeastRecentlyUsedConnectionWhenThereAreTooMany() throws Exception {
+        byte[] probe = new Request("GET", Protocol.PROBING_PATH)
+                .without(Protocol.SERVER_FROM)
+                .bytes();
+        try (ScriptedPeer oldest = new ScriptedPeer(member.url())) {
+            for (int i = 0; i <= FEW.strangersPerAddress(); i++) {
+                ScriptedPeer other = new ScriptedPeer(member.url());
+                crowd.add(other);
+                for (ScriptedPeer each : List.of(other, oldest)) {
+                    each.send(probe);
+                    assertThat(each.readResponse().status()).isEqualTo(200);
+                }
+            }
+            crowd.get(0).readToEndOfConnection();
+        }
     }
 
     @Test

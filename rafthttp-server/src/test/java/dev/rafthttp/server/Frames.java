@@ -1,5 +1,6 @@
 package dev.rafthttp.server;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.codec.FrameBuffer;
 import dev.rafthttp.codec.FrameEncoder;
@@ -37,6 +38,18 @@ final class Frames {
                 .setLogTerm(1)
                 .setIndex(index)
                 .setCommit(0)
+                .build();
+    }
+
+    /** A message whose type only a later Raft knows. */
+    static Message ofUnknownType() {
+        UnknownFieldSet.Field type =
+                UnknownFieldSet.Field.newBuilder().addVarint(99).build();
+        return message(MessageType.MsgHup, 1).toBuilder()
+                .clearType()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(Message.TYPE_FIELD_NUMBER, type)
+                        .build())
                 .build();
     }
 

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Response;
 import org.junit.jupiter.api.Test;
 
@@ -24,11 +23,10 @@ class OutboundPullStreamTest {
                 inTheWrite.run();
                 return null;
             }),
-            Doing.as(EndPoint.class, (method, given) -> {
+            () -> {
                 atTheCut.run();
                 events.add("cut");
-                return null;
-            }));
+            });
 
     private final StreamSink.WriteCompletion completion = new StreamSink.WriteCompletion() {
         @Override

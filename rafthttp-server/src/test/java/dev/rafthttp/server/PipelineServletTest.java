@@ -499,4 +499,24 @@ class PipelineServletTest {
     private static Request chunkedPost() {
         return Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked");
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
+        member.close();
+        member = ReceivingMember.acceptingUnknownTypes(asks);
+        byte[] body = Frames.ofUnknownType().toByteArray();
+
+        Answer response = ScriptedPeer.exchange(member, Request.post(body.length), body);
+
+        assertThat(response.status()).isEqualTo(asks ? 204 : 400);
+        assertThat(member.processed).hasSize(asks ? 1 : 0);
+    }
+
+    @Test
+    void shouldTakeAPostWhenTheVersionBeginsWithV() throws Exception {
+        assertThat(ScriptedPeer.exchange(member, post().with(Protocol.SERVER_VERSION, "v3.8.0"), BODY)
+                        .status())
+                .isEqualTo(204);
+    }
 }

@@ -17,13 +17,12 @@ import dev.rafthttp.peer.PeerEnvironment;
 import dev.rafthttp.peer.PeerRegistry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Scheduler;
+import dev.rafthttp.server.connector.ClientTrust;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.testkit.Pieces;
 import jakarta.servlet.AsyncContext;
-import jakarta.servlet.ServletOutputStream;
-import jakarta.servlet.WriteListener;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -38,7 +37,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import org.eclipse.jetty.ee11.servlet.ServletChannel;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
+import org.eclipse.jetty.http.HttpURI;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
@@ -63,7 +73,9 @@ public class PostFuzzTest {
             Dialect.PUSH,
             false,
             (base, message, outcome) -> outcome.failed(new IOException("nothing is posted")));
-    private static final ClusterGuard GUARD = new ClusterGuard(ENVIRONMENT, registry());
+    private static final ClusterGuard GUARD =
+            new ClusterGuard(ENVIRONMENT, registry(), new ClientTrust(Optional.empty()));
+    private static final ServletChannel CHANNEL = channel();
 
     /** Jazzer's entry. */
     public static void fuzzerTestOneInput(byte[] input) {
@@ -138,10 +150,7 @@ public class PostFuzzTest {
                     GUARD,
                     sender,
                     Doing.as(AsyncContext.class, this::responseOfExchange),
-                    Doing.as(ConnectionMetaData.class, (method, given) -> {
-                        assertThat(method).as("the connection is to stay").isEqualTo("getAttribute");
-                        return null;
-                    }),
+                    CHANNEL.getConnectionMetaData(),
                     BUDGET.open(),
                     body.length);
             try {
@@ -183,6 +192,7 @@ public class PostFuzzTest {
                     String value = headers.get((String) given[0]);
                     yield Collections.enumeration(value == null ? List.of() : List.of(value));
                 }
+                case "getAttribute" -> CHANNEL;
                 case "getMethod" -> "POST";
                 case "getRequestURI" -> "/raft";
                 case "getRemoteAddr" -> "127.0.0.1";
@@ -194,10 +204,7 @@ public class PostFuzzTest {
         private Object responseOfResponse(String method, Object[] given) {
             switch (method) {
                 case "setStatus" -> statuses.add((Integer) given[0]);
-                case "getOutputStream" -> {
-                    return new Discarded();
-                }
-                case "setContentType", "setHeader", "setContentLength", "flushBuffer" -> {
+                case "setContentType", "setHeader" -> {
                     // Its status is what counts.
                 }
                 default -> throw new AssertionError(method);
@@ -238,21 +245,38 @@ public class PostFuzzTest {
         });
     }
 
-    /** Takes the words of a response. */
-    private static final class Discarded extends ServletOutputStream {
-        @Override
-        public boolean isReady() {
-            return true;
-        }
+    /** What {@link Exchanges} finds beneath a servlet's request: a connection that stays, and writes that succeed at once. */
+    private static ServletChannel channel() {
+        EndPoint endPoint = Doing.as(EndPoint.class, (method, given) -> {
+            throw new AssertionError("the connection is to stay: " + method);
+        });
+        Connection connection = Doing.as(Connection.class, (method, given) -> endPoint);
+        ConnectionMetaData metaData = Doing.as(ConnectionMetaData.class, (method, given) -> switch (method) {
+            case "getConnection" -> connection;
+            case "getHttpVersion" -> HttpVersion.HTTP_1_1;
+            case "getHttpConfiguration" -> new HttpConfiguration();
+            default -> null;
+        });
+        Request request = Doing.as(Request.class, (method, given) -> switch (method) {
+            case "getConnectionMetaData" -> metaData;
+            case "getHttpURI" -> HttpURI.from("/raft");
+            default -> null;
+        });
+        Response response = Doing.as(Response.class, (method, given) -> {
+            if (method.equals("write")) {
+                ((Callback) given[2]).succeeded();
+            }
+            return null;
+        });
+        ServletContextHandler context = new ServletContextHandler();
+        return new ServletChannel(context, metaData) {
+            private final ServletContextRequest core = new ServletContextRequest(
+                    context.newServletContextApi(), this, request, response, "/raft", null, null) {};
 
-        @Override
-        public void setWriteListener(WriteListener listener) {
-            throw new AssertionError("answers are written at once");
-        }
-
-        @Override
-        public void write(int octet) {
-            // Nobody reads it.
-        }
+            @Override
+            public ServletContextRequest getServletContextRequest() {
+                return core;
+            }
+        };
     }
 }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Push streams without failures: opened, read and ended. */
 class PushStreamTest {
@@ -163,6 +164,33 @@ class PushStreamTest {
             others.readAcksUpTo(1);
             msgApps.sendChunk(apps.of(apps.message(1)));
             msgApps.readAcksUpTo(1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
+        member.close();
+        member = ReceivingMember.acceptingUnknownTypes(asks);
+        Frames frames = new Frames(StreamType.MESSAGE);
+        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+            peer.sendChunk(frames.of(Frames.ofUnknownType(), frames.message(2)));
+            await().until(() -> member.processed.contains(frames.message(2)));
+        }
+
+        assertThat(member.processed.contains(Frames.ofUnknownType())).isEqualTo(asks);
+        assertThat(member.dropped(Lane.MESSAGE)).isEqualTo(asks ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
+    }
+
+    @Test
+    void shouldAcceptAStreamWhenTheVersionBeginsWithV() throws Exception {
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            peer.send(Request.stream(StreamType.MESSAGE)
+                    .without("Expect")
+                    .with(Protocol.SERVER_VERSION, "v3.8.0")
+                    .bytes());
+
+            assertThat(peer.readHead().status()).isEqualTo(200);
         }
     }
 }

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -71,7 +72,9 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     volatile Raft raft = message -> {};
     volatile SnapshotReceiver snapshots = SnapshotReceiver.NONE;
 
+    private final boolean acceptsUnknownTypes;
     private final QueuedThreadPool threads = new QueuedThreadPool();
+    private final UUID instance = UUID.randomUUID();
     private final Dialect dialect;
     private final SystemScheduler scheduler = new SystemScheduler("test-scheduler");
     private final PeerEnvironment environment;
@@ -126,6 +129,17 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
             Dialect dialect,
             StreamCoupler coupler,
             UnaryOperator<TransportConfig.Builder> configured) {
+        this(id, peer, dialect, coupler, configured, false);
+    }
+
+    private ReceivingMember(
+            MemberId id,
+            MemberId peer,
+            Dialect dialect,
+            StreamCoupler coupler,
+            UnaryOperator<TransportConfig.Builder> configured,
+            boolean acceptsUnknownTypes) {
+        this.acceptsUnknownTypes = acceptsUnknownTypes;
         this.dialect = dialect;
         // No stream may end because a test got no processor for a second.
         TransportConfig config = configured
@@ -147,8 +161,18 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         server.start();
     }
 
+    static ReceivingMember acceptingUnknownTypes(boolean accepts) {
+        return new ReceivingMember(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder, accepts);
+    }
+
+    @Override
+    public boolean acceptsUnknownTypes() {
+        return acceptsUnknownTypes;
+    }
+
     RaftServlets servlets() {
-        return new RaftServlets(environment, this, (snapshot, database) -> snapshots.receive(snapshot, database));
+        return new RaftServlets(
+                environment, this, (snapshot, database) -> snapshots.receive(snapshot, database), Optional.empty());
     }
 
     URI url() {
@@ -219,6 +243,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     public boolean isRunning() {
         failIfAsked();
         return running;
+    }
+
+    @Override
+    public UUID instance() {
+        return instance;
     }
 
     private void failIfAsked() {

@@ -24,11 +24,17 @@ final class ScriptedPeer implements AutoCloseable {
     /** How long to wait for something that should arrive. */
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final InputStream in;
     private ByteBuffer chunk = ByteBuffer.allocate(0);
 
     ScriptedPeer(URI url) throws IOException {
+        this(new Socket(), url);
+    }
+
+    /** @param socket not connected yet */
+    ScriptedPeer(Socket socket, URI url) throws IOException {
+        this.socket = socket;
         socket.setSoTimeout((int) PATIENCE.toMillis());
         socket.setTcpNoDelay(true);
         socket.connect(new InetSocketAddress(url.getHost(), url.getPort()));

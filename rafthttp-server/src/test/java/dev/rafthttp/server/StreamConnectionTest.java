@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.error.PeerUnreachableException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import org.eclipse.jetty.io.ByteArrayEndPoint;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -18,13 +18,11 @@ class StreamConnectionTest {
     private final ReceivingMember member = new ReceivingMember();
     private Runnable whileClosing = () -> {};
     private final StreamConnection connection = new StreamConnection(
-            new ByteArrayEndPoint() {
-                @Override
-                public void doClose() {
-                    whileClosing.run();
-                    events.add("closed");
-                }
+            () -> {
+                whileClosing.run();
+                events.add("closed");
             },
+            new InetSocketAddress("127.0.0.1", 1),
             StreamType.MESSAGE,
             member.peers.get(ReceivingMember.PEER));
 

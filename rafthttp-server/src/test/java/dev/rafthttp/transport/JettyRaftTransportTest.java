@@ -2,6 +2,7 @@ package dev.rafthttp.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -11,6 +12,8 @@ import dev.rafthttp.TransportConfig;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.server.RaftHttpServer;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
@@ -20,6 +23,11 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.eclipse.jetty.util.thread.strategy.AdaptiveExecutionStrategy;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -112,5 +120,54 @@ class JettyRaftTransportTest {
         assertThatThrownBy(transport::start).isInstanceOf(IllegalStateException.class);
 
         new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+    }
+
+    @Test
+    void shouldRunNoTaskOnTheServersSelectorWhileRaftBlocksIt() throws Exception {
+        CountDownLatch blocked = new CountDownLatch(1);
+        CountDownLatch released = new CountDownLatch(1);
+        RecordingCallback raft = new RecordingCallback().onProcess(message -> {
+            if (Stream.of(Thread.currentThread().getStackTrace())
+                    .anyMatch(frame -> frame.getClassName().equals(AdaptiveExecutionStrategy.class.getName()))) {
+                blocked.countDown();
+                released.await();
+            }
+        });
+        TransportConfig other =
+                TransportConfig.builder(new MemberId(2), CONFIG.clusterId()).build();
+        Message heartbeat = Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setFrom(2)
+                .setTo(1)
+                .build();
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(CONFIG, raft)
+                        .listen("127.0.0.1", 0)
+                        .build();
+                JettyRaftTransport sender = JettyRaftTransport.builder(other, new RecordingCallback())
+                        .build()) {
+            transport.start();
+            sender.start();
+            transport.addPeer(other.memberId(), List.of(URI.create("http://127.0.0.1:1")));
+            sender.addPeer(CONFIG.memberId(), transport.urls());
+            Set<String> waiting = ConcurrentHashMap.newKeySet();
+            try {
+                await().until(() -> {
+                    sender.send(heartbeat);
+                    return blocked.getCount() == 0;
+                });
+
+                transport.threads().forEach((name, thread) -> {
+                    waiting.add(name);
+                    thread.execute(() -> waiting.remove(name));
+                });
+
+                await().during(Duration.ofMillis(200))
+                        .untilAsserted(() ->
+                                assertThat(waiting).isNotEmpty().allMatch(name -> name.startsWith("server selector")));
+            } finally {
+                released.countDown();
+            }
+            await().until(waiting::isEmpty);
+        }
     }
 }

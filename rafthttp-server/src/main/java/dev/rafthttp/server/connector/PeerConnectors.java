@@ -11,10 +11,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 
@@ -55,9 +57,14 @@ public final class PeerConnectors implements AutoCloseable {
         this.visitors = new Visitors(access, nanoTime);
     }
 
-    /** The server's first handler, which notes which connections are in use. */
-    public Handler before(Handler handler) {
-        return visitors.before(handler);
+    /**
+     * The server's first handler, which applies the limits and checks certificates.
+     *
+     * @param mayBeMember whether a member could have sent a request. Such a request never waits because of other clients
+     */
+    public Handler before(Predicate<Request> mayBeMember, Handler handler) {
+        return visitors.before(
+                mayBeMember, tls.map(outer -> outer.before(handler)).orElse(handler));
     }
 
     /**

@@ -40,9 +40,9 @@ final class RequestRate {
         return intervalNanos > 0;
     }
 
-    /** Counts a request. Returns how long it has to wait; 0 if it does not. */
-    synchronized long waitNanos(Object sender, long now) {
-        long used = use(sender, 1, now);
+    /** Counts so many requests, possibly none. Returns how long the sender has to wait; 0 if it does not. */
+    synchronized long waitNanos(Object sender, int requests, long now) {
+        long used = use(sender, requests, now);
         return Math.min(Math.max(0, used - IN_A_ROW * intervalNanos), MOST_NANOS);
     }
 

@@ -13,6 +13,9 @@ final class Visitor {
     /** The IP address of the other end. */
     final String address;
 
+    /** Of this connection alone. */
+    final RequestRate rate;
+
     /** The member that the connection belongs to; null: an unauthenticated client. Guarded by {@link Visitors}. */
     @Nullable Object member;
 
@@ -26,7 +29,8 @@ final class Visitor {
     private volatile long headBegunNanos;
     private volatile boolean hasHeadBegun = true;
 
-    Visitor(EndPoint endPoint, String address, long nowNanos) {
+    Visitor(EndPoint endPoint, String address, long nowNanos, RequestRate rate) {
+        this.rate = rate;
         this.endPoint = endPoint;
         this.address = address;
         this.headBegunNanos = nowNanos;

@@ -21,6 +21,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
@@ -40,9 +42,13 @@ import org.slf4j.LoggerFactory;
 /**
  * The connections at a member's peer port: to whom each belongs, and which are closed when there are too many.
  *
- * <p>A connection is an unauthenticated client's until a peer has sent a request on it. If unauthenticated clients have too many, the oldest is
- * closed. A member says who it is within a moment, and therefore always gets in, however many connections others hold
- * open; docs/adr/0020. Jetty's own limit would accept nobody until a connection is closed.
+ * <p>A connection is an unauthenticated client's until a peer has sent a request on it. If unauthenticated clients have too
+ * many, the address with the most of them loses its least recently used one. A member says who it is within a moment, and
+ * therefore gets in while others hold connections open; docs/adr/0020. Jetty's own limit would accept nobody until a
+ * connection is closed.
+ *
+ * <p>Requests that no member would send count against the rate of their address. All others count only against their own
+ * connection, so that no other client can delay them; docs/adr/0043.
  *
  * <p>Any thread. Guarded by its own lock, which is not held while a connection is closed.
  */
@@ -65,7 +71,7 @@ public final class Visitors implements Connection.Listener {
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
     private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
 
-    // Guarded by this. The sets are in the order in which their connections came.
+    // Guarded by this. The sets of unauthenticated clients have the least recently used connection first.
     private final Map<EndPoint, Visitor> all = new HashMap<>();
     private final Set<Visitor> strangers = new LinkedHashSet<>();
     private final Map<String, Set<Visitor>> strangersByAddress = new HashMap<>();
@@ -75,7 +81,7 @@ public final class Visitors implements Connection.Listener {
 
     /** Why a connection was closed, or a request had to wait. */
     enum Reason {
-        TOO_MANY("there are too many connections of unauthenticated clients, and it is the oldest"),
+        TOO_MANY("there are too many connections of unauthenticated clients, and its address has the most"),
         TOO_MANY_FROM_ADDRESS(
                 "there are too many connections of unauthenticated clients from its address, and it is the oldest"),
         TOO_MANY_OF_MEMBER("its member has too many connections"),
@@ -108,9 +114,11 @@ public final class Visitors implements Connection.Listener {
     /**
      * Stands before all other handlers of the server. Notes which connections are in use, lets the requests of a sender wait
      * that sends too many, and gives all others to as few of the server's threads as they need.
+     *
+     * @param mayBeMember whether a member could have sent a request
      */
-    public Handler before(Handler handler) {
-        return new Entrance(handler);
+    public Handler before(Predicate<Request> mayBeMember, Handler handler) {
+        return new Entrance(mayBeMember, handler);
     }
 
     private final class Entrance extends Handler.Wrapper {
@@ -119,13 +127,16 @@ public final class Visitors implements Connection.Listener {
                 Math.max(2, Runtime.getRuntime().availableProcessors()),
                 look -> getServer().getScheduler().schedule(look, THREAD_WAIT_MILLIS, TimeUnit.MILLISECONDS));
 
-        Entrance(Handler handler) {
+        private final Predicate<Request> mayBeMember;
+
+        Entrance(Predicate<Request> mayBeMember, Handler handler) {
             super(handler);
+            this.mayBeMember = mayBeMember;
         }
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            long waitNanos = begun(request, response);
+            long waitNanos = begun(request, response, mayBeMember);
             Components server = request.getComponents();
             Runnable later = () -> handleLate(request, response, callback);
             if (waitNanos > 0) {
@@ -175,7 +186,11 @@ public final class Visitors implements Connection.Listener {
             if (known != null) {
                 return known;
             }
-            visitor = new Visitor(endPoint, addressOf(endPoint.getRemoteSocketAddress()), nanoTime.getAsLong());
+            visitor = new Visitor(
+                    endPoint,
+                    addressOf(endPoint.getRemoteSocketAddress()),
+                    nanoTime.getAsLong(),
+                    new RequestRate(limits.requestsPerSecond()));
             all.put(endPoint, visitor);
             strangers.add(visitor);
             Set<Visitor> neighbours = strangersByAddress.computeIfAbsent(visitor.address, any -> new LinkedHashSet<>());
@@ -186,11 +201,31 @@ public final class Visitors implements Connection.Listener {
                 return visitor;
             }
             reason = isAddressFull ? Reason.TOO_MANY_FROM_ADDRESS : Reason.TOO_MANY;
-            excess = (isAddressFull ? neighbours : strangers).iterator().next();
+            excess = isAddressFull ? neighbours.iterator().next() : oldestOfBusiestAddress();
             forget(excess);
         }
         close(excess, reason);
         return visitor;
+    }
+
+    private Visitor oldestOfBusiestAddress() {
+        int most =
+                strangersByAddress.values().stream().mapToInt(Set::size).max().orElseThrow();
+        return strangers.stream()
+                .filter(each ->
+                        strangersByAddress.getOrDefault(each.address, Set.of()).size() == most)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Moves a connection to the end of the order in which those of unauthenticated clients are closed. */
+    private synchronized void used(Visitor visitor) {
+        Set<Visitor> neighbours = strangersByAddress.get(visitor.address);
+        if (neighbours != null && neighbours.remove(visitor)) {
+            neighbours.add(visitor);
+            strangers.remove(visitor);
+            strangers.add(visitor);
+        }
     }
 
     @Override
@@ -233,11 +268,12 @@ public final class Visitors implements Connection.Listener {
     }
 
     /** Notes that a connection is in use. Returns how long its request has to wait. */
-    private long begun(Request request, Response response) {
+    private long begun(Request request, Response response, Predicate<Request> mayBeMember) {
         if (!(request.getConnectionMetaData().getAttribute(VISITOR) instanceof Visitor visitor)) {
             return 0;
         }
         visitor.requestBegun();
+        used(visitor);
         Request.addCompletionListener(request, failure -> {
             visitor.requestEnded();
             int status = response.getStatus();
@@ -245,22 +281,25 @@ public final class Visitors implements Connection.Listener {
                 refusedRequests.merge(status, 1L, Long::sum);
             }
         });
-        long waitNanos = rate.isLimited() ? rate.waitNanos(senderAt(visitor), nanoTime.getAsLong()) : 0;
+        long waitNanos = rate.isLimited() ? waitNanos(visitor, request, mayBeMember.test(request)) : 0;
         if (waitNanos > 0) {
             count(Reason.TOO_FAST, visitor);
         }
         return waitNanos;
     }
 
-    /** The member that a connection belongs to, or the address of an unauthenticated client. */
-    private synchronized Object senderAt(Visitor visitor) {
-        return visitor.member == null ? visitor.address : visitor.member;
+    private long waitNanos(Visitor visitor, Request request, boolean mayBeMember) {
+        long now = nanoTime.getAsLong();
+        if (!mayBeMember) {
+            return rate.waitNanos(visitor.address, 1, now);
+        }
+        // WIRE: a member posts as often as its clients write or renew leases. It needs a GET a few times per second.
+        return visitor.rate.waitNanos(visitor.address, HttpMethod.POST.is(request.getMethod()) ? 0 : 1, now);
     }
 
     /**
-     * The body of a request was none that a member sends: it was not decoded, or would have become too large. Its sender has
-     * used up as much of its rate as with many requests. This holds for the sender's address too, because its next
-     * connection is an unauthenticated client's at first.
+     * The body of a request was none that a member sends: it was not decoded, or would have become too large. Its
+     * connection and its address have used up as much of their rates as with many requests.
      *
      * @return whether the sender has now sent more than its rate allows
      */
@@ -275,9 +314,8 @@ public final class Visitors implements Connection.Listener {
             return false;
         }
         long now = nanoTime.getAsLong();
-        boolean isOfAddress = rate.unusable(visitor.address, now);
-        Object sender = senderAt(visitor);
-        return sender.equals(visitor.address) ? isOfAddress : rate.unusable(sender, now);
+        visitor.rate.unusable(visitor.address, now);
+        return rate.unusable(visitor.address, now);
     }
 
     /**

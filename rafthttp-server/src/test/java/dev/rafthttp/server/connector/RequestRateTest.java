@@ -27,7 +27,7 @@ class RequestRateTest {
 
     private void useUp(Object sender, long now) {
         for (int i = 0; i < RequestRate.IN_A_ROW; i++) {
-            assertThat(rate.waitNanos(sender, now)).isZero();
+            assertThat(rate.waitNanos(sender, 1, now)).isZero();
         }
     }
 
@@ -35,16 +35,16 @@ class RequestRateTest {
     void shouldLetRequestsWaitUntilTheyComeAtTheRate() {
         useUp("a", 0);
 
-        assertThat(rate.waitNanos("a", 0)).isEqualTo(INTERVAL_NANOS);
-        assertThat(rate.waitNanos("a", 0)).isEqualTo(2 * INTERVAL_NANOS);
-        assertThat(rate.waitNanos("a", 3 * INTERVAL_NANOS)).isZero();
-        assertThat(rate.waitNanos("b", 0)).as("another sender").isZero();
+        assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(INTERVAL_NANOS);
+        assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(2 * INTERVAL_NANOS);
+        assertThat(rate.waitNanos("a", 1, 3 * INTERVAL_NANOS)).isZero();
+        assertThat(rate.waitNanos("b", 1, 0)).as("another sender").isZero();
     }
 
     @Test
     void shouldLetNoRequestWaitLongHoweverManyCameBefore() {
         for (int i = 0; i < 2 * RequestRate.IN_A_ROW; i++) {
-            assertThat(rate.waitNanos("a", 0)).isLessThanOrEqualTo(RequestRate.MOST_NANOS);
+            assertThat(rate.waitNanos("a", 1, 0)).isLessThanOrEqualTo(RequestRate.MOST_NANOS);
         }
 
         useUp("a", RequestRate.IN_A_ROW * INTERVAL_NANOS + RequestRate.MOST_NANOS);
@@ -53,12 +53,12 @@ class RequestRateTest {
     @Test
     void shouldCountAnUnusableBodyAsManyRequests() {
         for (int i = 0; i < RequestRate.IN_A_ROW / RequestRate.UNUSABLE; i++) {
-            assertThat(rate.waitNanos("a", 0)).isZero();
+            assertThat(rate.waitNanos("a", 1, 0)).isZero();
             assertThat(rate.unusable("a", 0)).as("whether it sends too much").isEqualTo(i == 9);
         }
 
-        assertThat(rate.waitNanos("a", 0)).isPositive();
-        assertThat(rate.waitNanos("b", 0)).as("another sender").isZero();
+        assertThat(rate.waitNanos("a", 1, 0)).isPositive();
+        assertThat(rate.waitNanos("b", 1, 0)).as("another sender").isZero();
     }
 
     @Test
@@ -93,7 +93,7 @@ class RequestRateTest {
         LocalConnector connector = new LocalConnector(server);
         visitors.addTo(connector);
         server.addConnector(connector);
-        server.setHandler(visitors.before(new Responses()));
+        server.setHandler(visitors.before(request -> false, new Responses()));
         server.start();
         try {
             for (int i = 0; i < RequestRate.IN_A_ROW; i++) {

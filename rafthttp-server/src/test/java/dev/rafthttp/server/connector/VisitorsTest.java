@@ -146,6 +146,30 @@ class VisitorsTest {
         assertThat(visitors.count(Reason.SLOW_HEADERS)).isEqualTo(2);
     }
 
+    @Test
+    void shouldKeepTheNewConnectionOfAMemberWhenOtherAddressesOpenMany() {
+        Guest member = new Guest("10.0.0.1");
+
+        for (int i = 0; i < 1030; i++) {
+            guests(1, "10.0.1." + i % 3);
+        }
+
+        assertThat(member.isOpen()).isTrue();
+        assertThat(visitors.count(Reason.TOO_MANY)).isEqualTo(1031 - LIMITS.strangers());
+    }
+
+    @Test
+    void shouldCloseTheOldestOfTheAddressWithTheMostWhenThereAreTooMany() {
+        List<Guest> few = guests(2, "10.0.0.1");
+        List<Guest> most = guests(4, "10.0.0.2");
+
+        List<Guest> latest = guests(3, "10.0.0.3");
+
+        assertThat(most).extracting(Guest::isOpen).containsExactly(false, true, true, true);
+        assertThat(few).allMatch(Guest::isOpen);
+        assertThat(latest).allMatch(Guest::isOpen);
+    }
+
     private void advance(int seconds) {
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
     }
