@@ -30,7 +30,7 @@ final class Membership {
     private final int max;
     private final ChangesFile<RelayMember> file;
     private final MemberProxies proxies;
-    private final ChangesFile.Changes<RelayMember> changes;
+    private ChangesFile.Changes<RelayMember> changes;
 
     /** This map is never changed; a new map replaces it. */
     private volatile Map<MemberId, RelayMember> members;
@@ -49,6 +49,8 @@ final class Membership {
         this.changes = file.read();
         Map<MemberId, RelayMember> all = new LinkedHashMap<>();
         options.members().forEach(member -> all.put(member.id(), member));
+        all.values().forEach(member -> names.put(member.id(), member.name()));
+        file.warnOfRemoved(changes, all.keySet());
         all.putAll(changes.put());
         all.keySet().removeAll(changes.removed());
         this.members = all;
@@ -84,7 +86,7 @@ final class Membership {
      * @throws IllegalArgumentException if another member has its name or one of its URLs, a next hop would be this
      *     relay itself, or there are too many members
      * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
-     * @throws StateFileException if the change cannot be written; it then holds only until the relay ends
+     * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void put(RelayMember member) {
         if (!members.containsKey(member.id()) && members.size() >= max) {
@@ -97,12 +99,18 @@ final class Membership {
             }
         }
         checkLeadsElsewhere(member);
-        putProxy(member);
+        ChangesFile.Changes<RelayMember> next = changes.with(member.id(), member);
+        file.write(next);
+        try {
+            putProxy(member);
+        } catch (RuntimeException e) {
+            file.write(changes);
+            throw e;
+        }
+        changes = next;
         Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
         all.put(member.id(), member);
         members = all;
-        changes.put(member.id(), member);
-        file.write(changes);
     }
 
     /** The new name holds before the member proxy changes, because certificates are checked by it. */
@@ -157,15 +165,16 @@ final class Membership {
     /**
      * Removes a member, even if the relay does not know it. From then on its requests are refused.
      *
-     * @throws StateFileException if the change cannot be written; it then holds only until the relay ends
+     * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void remove(MemberId id) {
+        ChangesFile.Changes<RelayMember> next = changes.without(id);
+        file.write(next);
+        changes = next;
         Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
         all.remove(id);
         members = all;
         proxies.remove(id);
-        changes.remove(id);
-        file.write(changes);
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.ScriptRun;
 import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.metrics.History;
@@ -63,6 +64,7 @@ public final class Relay implements Service {
     private final MemberProxies proxies;
     private final Membership membership;
     private final History history;
+    private final Health health;
     private final ApiServer api;
 
     /**
@@ -90,6 +92,7 @@ public final class Relay implements Service {
         membership = read(names);
         MetricsApi metricsApi = new MetricsApi(metrics, safety.metrics(RelayMetrics.of(membership, traffic, proxies)));
         history = metricsApi.history(SHOWN);
+        health = new Health(proxies::threads);
         RelayApi handler = new RelayApi(
                 options.topology(),
                 membership,
@@ -99,6 +102,7 @@ public final class Relay implements Service {
                 safety,
                 new FaultsApi(faults, membership::named),
                 metricsApi,
+                health,
                 Json.version(MemberProxy.config(
                         options.members().get(0), options.topology(), options.shutdownGrace(), options.limits())));
         api = new ApiServer(
@@ -140,6 +144,7 @@ public final class Relay implements Service {
         }
         membership.start();
         history.start();
+        health.start();
         api.start();
         LOG.info(
                 "relay of cluster {} {}, members {}, API at {}",
@@ -197,6 +202,7 @@ public final class Relay implements Service {
 
     @Override
     public void close() {
+        health.close();
         // Before the member proxies, whose end would otherwise cause an event for every lane.
         events.close();
         traffic.tap().close();

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.Protocol;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.MemberResource;
 import dev.rafthttp.admin.http.RefusalLog;
@@ -36,6 +37,7 @@ final class RelayApi extends Handler.Abstract {
     private final SafetyWatch safety;
     private final FaultsApi faults;
     private final MetricsApi metrics;
+    private final Health health;
     private final Object version;
     private final MemberResource one = new One();
 
@@ -51,6 +53,7 @@ final class RelayApi extends Handler.Abstract {
             SafetyWatch safety,
             FaultsApi faults,
             MetricsApi metrics,
+            Health health,
             Object version) {
         this.topology = topology;
         this.membership = membership;
@@ -60,6 +63,7 @@ final class RelayApi extends Handler.Abstract {
         this.safety = safety;
         this.faults = faults;
         this.metrics = metrics;
+        this.health = health;
         this.version = version;
     }
 
@@ -79,8 +83,8 @@ final class RelayApi extends Handler.Abstract {
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case Protocol.VERSION_PATH -> Json.get(request, response, callback, version);
             case MEMBERS -> Json.get(request, response, callback, members());
-            // The API opens after all frontends, so it is always ready.
-            case "/healthz", "/readyz" -> Json.get(request, response, callback, Json.ok());
+            // The API opens after all frontends, so it is ready whenever it is healthy.
+            case Health.PATH, "/readyz" -> health.handle(request, response, callback);
             default -> {
                 return false;
             }

@@ -2,6 +2,8 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
@@ -23,8 +25,14 @@ import org.junit.jupiter.api.Test;
 class ForwarderIT {
     private final ScriptedOrigin origin = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
-    private final Relay relay =
-            new Relay(new LogNames(), Relays.options(Relays.member(Relays.A, frontend, origin.url())));
+    private final Relay relay = new Relay(
+            new LogNames(),
+            Relays.options(
+                    Relays.forwarding(
+                            "GET:/one", "GET:/two", "GET:/slow", "GET:/again", "HEAD:/version", "POST:/other"),
+                    Limits.OF_JVM,
+                    Experiment.NONE,
+                    Relays.member(Relays.A, frontend, origin.url())));
 
     @BeforeEach
     void start() {
@@ -122,7 +130,7 @@ class ForwarderIT {
     @Test
     void shouldDropWhatIsForOneHopOnlyWhenItPassesHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("GET /leases HTTP/1.1\nHost: a\nConnection: keep-alive, X-Mine\nX-Mine: 1\nTE: trailers\n\n");
+            client.send("GET /members HTTP/1.1\nHost: a\nConnection: keep-alive, X-Mine\nX-Mine: 1\nTE: trailers\n\n");
             try (RawConnection next = origin.accept()) {
                 assertThat(lower(next.head()))
                         .doesNotContain("x-mine")
@@ -177,7 +185,7 @@ class ForwarderIT {
             body[i] = (byte) (i * 31 >>> 3);
         }
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("GET /leases HTTP/1.1\nHost: a\n\n");
+            client.send("GET /members HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
                 Thread writer = new Thread(() -> next.send("HTTP/1.1 200 OK\nContent-Length: " + body.length + "\n\n")
@@ -226,7 +234,7 @@ class ForwarderIT {
     @Test
     void shouldCutTheResponseWhenTheNextHopBreaksWithinIt() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("GET /leases HTTP/1.1\nHost: a\n\n");
+            client.send("GET /members HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
                 next.send("HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n3\nabc\n");
@@ -240,7 +248,7 @@ class ForwarderIT {
     @Test
     void shouldCloseTheNextHopsConnectionWhenTheSenderBreaksWithinItsBody() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc");
+            client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc");
             try (RawConnection next = origin.accept()) {
                 assertThat(lower(next.head())).contains("content-length: 10");
                 assertThat(next.text(3)).isEqualTo("abc");

@@ -84,7 +84,8 @@ class GoldenRelayTest {
             if (raft.processed().isEmpty() && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
                 close(stream);
                 stream = next;
-                next.send("HTTP/1.1 200 OK\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
+                next.send(
+                                "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
                         .send(Integer.toHexString(golden.bytes().length) + "\n")
                         .send(golden.bytes())
                         .send("\n");
@@ -119,7 +120,7 @@ class GoldenRelayTest {
             member.start();
 
             // A capture also has what no Raft sends to another member.
-            MessageRules rules = new MessageRules(READER, removed -> false);
+            MessageRules rules = new MessageRules(READER, removed -> false, false);
             List<Message> passing = golden.messages().stream()
                     .filter(message -> rules.checkReceived(message, WRITER, golden.lane()) == null)
                     .toList();
@@ -147,7 +148,7 @@ class GoldenRelayTest {
                 RawConnection client = RawConnection.to(frontendOfReader)) {
             relay.membership().put(Relays.member(READER, frontendOfReader, target.url()));
             client.send("POST " + path + " HTTP/1.1\nHost: any\nX-Server-From: " + WRITER
-                    + "\nX-Etcd-Cluster-ID: cafe\nContent-Type: application/octet-stream\nContent-Length: "
+                    + "\nX-Server-Version: 3.6.0\nX-Etcd-Cluster-ID: cafe\nContent-Type: application/octet-stream\nContent-Length: "
                     + body.length
                     + "\n\n");
             Thread sending = new Thread(() -> client.send(body), "sender");

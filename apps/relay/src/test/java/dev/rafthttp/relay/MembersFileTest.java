@@ -30,11 +30,10 @@ class MembersFileTest {
     @Test
     void shouldReadWhatWasWrittenWhenTheFolderIsNew() {
         Path state = folder.resolve("new/state");
-        ChangesFile.Changes<RelayMember> changes = ChangesFile.Changes.none();
         RelayMember member =
                 Relays.member(Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("http://127.0.0.1:21381"));
-        changes.put(Relays.B, member);
-        changes.remove(Relays.C);
+        ChangesFile.Changes<RelayMember> changes =
+                ChangesFile.Changes.<RelayMember>none().with(Relays.B, member).without(Relays.C);
 
         MemberDocument.file(state, ALONE).write(changes);
 
@@ -44,10 +43,11 @@ class MembersFileTest {
 
     @Test
     void shouldCallTheNextHopInTheFileAsTheApiDoes() throws IOException {
-        ChangesFile.Changes<RelayMember> changes = ChangesFile.Changes.none();
-        changes.put(
-                Relays.B,
-                Relays.member(Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("http://127.0.0.1:21381")));
+        ChangesFile.Changes<RelayMember> changes = ChangesFile.Changes.<RelayMember>none()
+                .with(
+                        Relays.B,
+                        Relays.member(
+                                Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("http://127.0.0.1:21381")));
 
         MemberDocument.file(folder, ALONE).write(changes);
 

@@ -7,13 +7,19 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.admin.state.ChangesFile;
+import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -83,5 +89,54 @@ class MembershipTest {
 
         assertThat(membership.find(Relays.A)).contains(MEMBER);
         assertThat(names.of(Relays.A)).isEqualTo(MEMBER.name());
+    }
+
+    private ChangesFile<RelayMember> file() {
+        return MemberDocument.file(options.stateDir(), options.topology());
+    }
+
+    @Test
+    void shouldSayWhatToDoWhenAMemberOfTheOptionsIsRemovedInTheFile() {
+        file().write(ChangesFile.Changes.<RelayMember>none().without(Relays.A).without(Relays.B));
+
+        try (LogLines log = LogLines.of(ChangesFile.class)) {
+            assertThat(new Membership(names, options, file(), proxies).all()).isEmpty();
+
+            assertThat(log.warnings())
+                    .singleElement()
+                    .asString()
+                    .contains(
+                            "member a is in the options", "members.json lists it as removed", "restored from a backup");
+        }
+    }
+
+    @Test
+    void shouldChangeNothingWhenTheFileCannotBeWritten() throws IOException {
+        Path obstacle = Files.createDirectory(options.stateDir().resolve("members.json.new"));
+        RelayMember added = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
+
+        assertThatThrownBy(() -> membership.remove(Relays.A)).isInstanceOf(StateFileException.class);
+        assertThatThrownBy(() -> membership.put(added)).isInstanceOf(StateFileException.class);
+
+        assertThat(membership.all()).containsExactly(MEMBER);
+        assertThat(proxies.all()).isEmpty();
+        assertThat(proxies.removed()).isEmpty();
+        Files.delete(obstacle);
+        membership.remove(Relays.C);
+        assertThat(file().read()).isEqualTo(ChangesFile.Changes.none().without(Relays.C));
+    }
+
+    @Test
+    void shouldLeaveTheFileAsItWasWhenAFrontendCannotBeBound() throws IOException {
+        membership.remove(Relays.B);
+        ChangesFile.Changes<RelayMember> before = file().read();
+
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            RelayMember added =
+                    Relays.member(Relays.B, URI.create("http://127.0.0.1:" + taken.getLocalPort()), Relays.freeUrl());
+            assertThatThrownBy(() -> membership.put(added)).isInstanceOf(CannotListenException.class);
+        }
+
+        assertThat(file().read()).isEqualTo(before);
     }
 }

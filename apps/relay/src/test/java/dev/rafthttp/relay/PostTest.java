@@ -40,7 +40,8 @@ class PostTest extends RelayFixture {
     }
 
     private static String head(String length) {
-        return "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Type: application/protobuf\n" + length + "\n\n";
+        return "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Type: application/protobuf\n"
+                + Relays.OF_CLUSTER + length + "\n\n";
     }
 
     private static String withLength() {
@@ -65,6 +66,8 @@ class PostTest extends RelayFixture {
                                 "post /raft http/1.1",
                                 "host: a",
                                 "x-server-from: b",
+                                "x-etcd-cluster-id: cafe",
+                                "x-server-version: 3.6.0",
                                 "content-type: application/protobuf",
                                 "content-length: " + MESSAGE.length,
                                 "");
@@ -130,12 +133,16 @@ class PostTest extends RelayFixture {
     }
 
     private String responseTo403(String body) {
+        return responseTo("403 Forbidden\nX-Etcd-Cluster-ID: cafe", body);
+    }
+
+    private String responseTo(String statusAndHeaders, String body) {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
                 next.head();
                 next.bytes(MESSAGE.length);
-                next.send("HTTP/1.1 403 Forbidden\nX-Etcd-Cluster-ID: beef\nContent-Length: " + body.length() + "\n\n")
+                next.send("HTTP/1.1 " + statusAndHeaders + "\nContent-Length: " + body.length() + "\n\n")
                         .send(body.getBytes(StandardCharsets.UTF_8));
             }
             String head = client.head();
@@ -149,7 +156,7 @@ class PostTest extends RelayFixture {
     void shouldPassTheRemovalOnWhenTheMemberSaysItsWords() {
         assertThat(responseTo403("cannot process message from removed member\n"))
                 .startsWith("HTTP/1.1 403 ")
-                .contains("X-Etcd-Cluster-ID: beef\n")
+                .contains("X-Etcd-Cluster-ID: cafe\n")
                 .endsWith("\n\ncannot process message from removed member\n");
         awaitCounts(1, 0, Map.of("refused", 1L));
     }
@@ -396,7 +403,9 @@ class PostTest extends RelayFixture {
     })
     void shouldRefuseARequestThatWouldReachTheMemberUnchecked(String line, String header, int status) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(line + " HTTP/1.1\nHost: a\n" + header + "\nContent-Length: " + MESSAGE.length + "\n\n")
+            String version = header.startsWith("X-Server-Version") ? "" : "X-Server-Version: 3.6.0\n";
+            client.send(line + " HTTP/1.1\nHost: a\nX-Etcd-Cluster-ID: cafe\n" + version + header + "\nContent-Length: "
+                            + MESSAGE.length + "\n\n")
                     .send(MESSAGE);
 
             assertThat(client.head()).startsWith("HTTP/1.1 " + status + " ");
@@ -407,13 +416,35 @@ class PostTest extends RelayFixture {
     @CsvSource({
         "GET /members/hashkv, Transfer-Encoding: chunked",
         "POST /leases, Content-Length: 65537",
-        "POST /leases%2finternal, Content-Length: 65537",
+        "POST /leases/internal, Content-Length: 65537",
+        "POST /members/promote/1, Content-Length: 65537",
     })
     void shouldRefuseALongBodyWhenTheMemberWouldKeepAllOfIt(String line, String length) {
         try (RawConnection client = RawConnection.to(frontend)) {
             assertThat(client.send(line + " HTTP/1.1\nHost: a\n" + length + "\n\n")
                             .head())
                     .startsWith("HTTP/1.1 413 ");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"403, 'X-Etcd-Cluster-ID: beef'", "403, 'Server: other'", "410, 'Server: other'"})
+    void shouldRespond502WhenAnotherServerSaysTheWordsOfARemoval(int status, String header) {
+        assertThat(responseTo(status + " No\n" + header, "cannot process message from removed member\n"))
+                .startsWith("HTTP/1.1 502 ");
+    }
+
+    @Test
+    void shouldForwardVersionsWithoutTheirPrefixWhenTheyBeginWithV() {
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send(withLength().replace("3.6.0\n", "v3.8.0\nX-Min-Cluster-Version: v3.0.0\n"))
+                    .send(MESSAGE);
+
+            try (RawConnection next = origin.accept()) {
+                assertThat(next.head())
+                        .contains("X-Server-Version: 3.8.0\n", "X-Min-Cluster-Version: 3.0.0\n")
+                        .doesNotContain("v3.");
+            }
         }
     }
 }

@@ -1,5 +1,7 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
@@ -12,7 +14,11 @@ import org.junit.jupiter.api.BeforeEach;
 class RelayFixture {
     final ScriptedOrigin origin = new ScriptedOrigin();
     final URI frontend = Relays.freeUrl();
-    final RelayOptions options = Relays.options(Relays.member(Relays.A, frontend, origin.url()));
+    final RelayOptions options = Relays.options(
+            Relays.forwarding("POST:/other"),
+            Limits.OF_JVM,
+            Experiment.NONE,
+            Relays.member(Relays.A, frontend, origin.url()));
     final Relay relay = new Relay(new LogNames(), options);
 
     @BeforeEach

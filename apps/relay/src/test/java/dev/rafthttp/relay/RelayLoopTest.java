@@ -60,7 +60,10 @@ class RelayLoopTest {
     @Test
     void shouldAnswerThatThereIsALoopWhenARequestComesBack() {
         assertLoop("GET /version HTTP/1.1\nHost: a\n\n", new byte[0]);
-        assertLoop("POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Length: 0\n\n", new byte[0]);
+        assertLoop(
+                "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.OF_CLUSTER
+                        + "Content-Length: 0\n\n",
+                new byte[0]);
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgApp)
                 .setFrom(Relays.B.value())
@@ -69,7 +72,9 @@ class RelayLoopTest {
                 .build()
                 .toByteArray();
         assertLoop(
-                "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Length: " + message.length + "\n\n", message);
+                "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.OF_CLUSTER + "Content-Length: "
+                        + message.length + "\n\n",
+                message);
     }
 
     @Test

@@ -17,6 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A header that cannot be read is a client error, in the relay's API and at its frontends. */
 class RelayOddHeadersIT {
+    /** Without these, a post is refused before its other headers are read. */
+    private static final String OF_CLUSTER = "\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0";
+
     private final URI frontend = Relays.freeUrl();
     private HttpServer member;
     private Relay relay;
@@ -52,7 +55,15 @@ class RelayOddHeadersIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"GET /version", "POST /raft", "POST /raft/snapshot", "GET /raft/stream/message/b"})
+    @ValueSource(
+            strings = {
+                "GET /version",
+                "POST /raft",
+                "POST /raft/snapshot",
+                "GET /raft/stream/message/b",
+                "POST /raft" + OF_CLUSTER,
+                "POST /raft/snapshot" + OF_CLUSTER
+            })
     void shouldBlameTheClientWhenARequestToAFrontendHasAnOddHeader(String request) throws Exception {
         assertThat(OddHeaders.blamedOnTheServer(frontend, request)).isEmpty();
     }

@@ -18,9 +18,12 @@ import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsMaterial;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -35,10 +38,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A relay between two members of etcd's dialect, where everybody asks everybody for a certificate. */
 class RelayTlsTest {
@@ -66,14 +72,19 @@ class RelayTlsTest {
     void start() {
         a = member(Relays.A, frontendOfA, Relays.B, frontendOfB, new RecordingCallback());
         b = member(Relays.B, frontendOfB, Relays.A, frontendOfA, inboxOfB);
+        startRelay(new LogNames(), MemberBinding.BY_HOST);
+    }
+
+    private void startRelay(LogNames names, MemberBinding binding) {
         relay = new Relay(
-                new LogNames(),
+                names,
                 new RelayOptions(
                         new Topology(
                                 Relays.CLUSTER,
                                 Optional.empty(),
                                 Optional.empty(),
-                                Optional.of(ca.mutual(folder, "relay", "127.0.0.1"))),
+                                Optional.of(
+                                        ca.mutual(folder, "relay", "127.0.0.1").boundBy(binding))),
                         List.of(
                                 Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
                                 Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
@@ -159,7 +170,8 @@ class RelayTlsTest {
 
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(handshakes.warnings())
-                        .anySatisfy(line -> assertThat(line).contains("it presents no certificate of the trusted CA")));
+                        .anySatisfy(line ->
+                                assertThat(line).contains("comes from the CA \"CN=other\", which is not trusted")));
     }
 
     @Test
@@ -178,7 +190,7 @@ class RelayTlsTest {
             HttpResponse<String> response = http.send(post, BodyHandlers.ofString());
 
             assertThat(response.statusCode()).isEqualTo(412);
-            assertThat(response.body()).startsWith("certificate of another member (the certificate of \"CN=other\"");
+            assertThat(response.body()).isEqualTo("certificate of another member\n");
         }
         assertThat(inboxOfB.processed()).isEmpty();
         assertThat(impersonatedAtB()).isEqualTo(2);
@@ -230,5 +242,50 @@ class RelayTlsTest {
                                 .getAsJsonObject(),
                         topology))
                 .withMessage("target \"http://x:2\": expected https://HOST:PORT; its scheme is not https");
+    }
+
+    /** Asks in the name of b for the stream of a. */
+    private RawConnection askForStream(PeerTls certificate) throws IOException {
+        return new RawConnection(TlsMaterial.load(certificate)
+                        .newContext()
+                        .getSocketFactory()
+                        .createSocket(frontendOfA.getHost(), frontendOfA.getPort()))
+                .send(Relays.streamRequest().replace("\n\n", "\nConnection: close\n\n"));
+    }
+
+    @Test
+    void shouldNotNameTheNextHopWhenAStreamIsRefusedForItsCertificate() throws IOException {
+        try (RawConnection other = askForStream(ca.mutual(folder, "other", "192.0.2.9"))) {
+            assertThat(other.rest())
+                    .startsWith("HTTP/1.1 412 ")
+                    .contains("certificate of another member")
+                    .doesNotContain(
+                            "127.0.0.1", Integer.toString(b.urls().get(0).getPort()));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCloseTheStreamOfTheOldCertificateWhenAMemberGetsAnotherHostOrName(boolean byName) throws IOException {
+        URI target = b.urls().get(0);
+        RelayMember changed = Relays.member(Relays.B, frontendOfB, URI.create("https://127.0.0.2:" + target.getPort()));
+        if (byName) {
+            LogNames names = new LogNames();
+            relay.close();
+            startRelay(names, MemberBinding.byName(List.of("CN={name}"), names::of));
+            changed = new RelayMember(Relays.B, "renamed", List.of(frontendOfB), target);
+        }
+        b.close();
+        PeerTls old = ca.mutual(folder, "member-b", "127.0.0.1");
+
+        try (RawConnection stream = await().atMost(LIMIT)
+                .until(() -> askForStream(old), each -> each.head().startsWith("HTTP/1.1 200 "))) {
+            relay.membership().put(changed);
+
+            assertThat(CompletableFuture.supplyAsync(stream::rest)).succeedsWithin(LIMIT);
+        }
+        try (RawConnection again = askForStream(old)) {
+            assertThat(again.head()).startsWith("HTTP/1.1 412 ");
+        }
     }
 }

@@ -12,6 +12,8 @@ import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Member b asks for the stream of member a, over sockets: each of the two sees the other one's own words. */
 class RelayedStreamTest {
@@ -45,7 +47,8 @@ class RelayedStreamTest {
         try (RawConnection b = ask("3.5.30");
                 RawConnection answering = a.accept()) {
             assertThat(answering.head()).contains("X-Server-From: b\n", "X-Server-Version: 3.5.30\n");
-            answering.send("HTTP/1.1 200 OK\nX-Server-Version: 3.4.23\nTransfer-Encoding: chunked\n\n");
+            answering.send(
+                    "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.4.23\nTransfer-Encoding: chunked\n\n");
 
             assertThat(b.head()).startsWith("HTTP/1.1 200 OK\n").contains("X-Server-Version: 3.4.23\n");
         }
@@ -90,6 +93,22 @@ class RelayedStreamTest {
                             "content-length: " + body.length(),
                             "");
             assertThat(b.text(body.length())).isEqualTo(body);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3.x, 3.6.0", "v3.8.0, 3.8.0"})
+    void shouldPassOnlyAVersionThatEtcdSurvivesWhenTheNextHopRefuses(String version, String passed) {
+        try (RawConnection b = ask("3.6.16");
+                RawConnection answering = a.accept()) {
+            answering.head();
+            answering.send("HTTP/1.1 404 Not Found\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: " + version
+                    + "\nContent-Length: 0\n\n");
+
+            assertThat(b.head())
+                    .startsWith("HTTP/1.1 404 ")
+                    .doesNotContain(version)
+                    .contains("X-Server-Version: " + passed + "\n");
         }
     }
 }

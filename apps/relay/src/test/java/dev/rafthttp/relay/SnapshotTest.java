@@ -32,8 +32,8 @@ class SnapshotTest extends RelayFixture {
             .setFrom(Relays.B.value())
             .setTo(Relays.A.value())
             .build();
-    private static final String HEAD =
-            "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\nTransfer-Encoding: chunked\n\n";
+    private static final String HEAD = "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.OF_CLUSTER
+            + "Transfer-Encoding: chunked\n\n";
 
     private static RawConnection chunk(RawConnection client, byte[] bytes) {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
@@ -192,7 +192,7 @@ class SnapshotTest extends RelayFixture {
     void shouldBeHeardToPassARefusalOnOfAnyRequestWhenItsBodyIsWrittenFirst() {
         byte[] piece = new byte[1 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("POST /members/promote/1 HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n");
+            client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n");
             try (RawConnection next = origin.accept()) {
                 next.head();
                 next.send("HTTP/1.1 404 Not Found\nContent-Length: 4\n\nnone");

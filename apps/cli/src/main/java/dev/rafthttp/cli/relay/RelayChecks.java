@@ -16,6 +16,7 @@ import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.ClusterIdentity;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.runtime.TokenFile;
@@ -72,6 +73,7 @@ final class RelayChecks {
         checkPlaces(listenUplink, listenNode);
         Optional<PeerTls> tls = flags.tls.check(urls(listenUplink), called::of, errors);
         Optional<ClusterId> cluster = clusterId();
+        PeerPaths paths = paths();
         Duration grace = flags.shutdown.check(errors);
         Optional<Path> stateDir = flags.state.check(errors);
         Limits limits = flags.limits.check(errors);
@@ -81,7 +83,7 @@ final class RelayChecks {
         errors.throwIfAny();
         Optional<MemberId> local = Optional.ofNullable(flags.cluster.local).map(ids::get);
         Topology topology = new Topology(
-                cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())), local, listenUplink, tls);
+                cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())), local, listenUplink, tls, paths);
         return new RelayOptions(
                 topology,
                 members(ids, topology),
@@ -94,6 +96,16 @@ final class RelayChecks {
                 limits,
                 script.isPresent() ? experiment.withFaults() : experiment,
                 script);
+    }
+
+    private PeerPaths paths() {
+        PeerPaths paths = PeerPaths.ETCD;
+        String given = flags.peering.forwardPaths;
+        for (String rule : given == null ? List.<String>of() : List.of(given.split(",", -1))) {
+            paths = Values.parse(RelayFlags.FORWARD_PATHS, rule.strip(), paths::with, PeerPaths.EXPECTED, errors)
+                    .orElse(paths);
+        }
+        return paths;
     }
 
     private void checkForm() {

@@ -20,6 +20,7 @@ final class RelayFlags {
     static final String UPLINKS = "--uplinks";
     static final String MEMBER_IDS = "--member-ids";
     static final String CLUSTER_ID = "--cluster-id";
+    static final String FORWARD_PATHS = "--forward-paths";
     static final String FAULTS_SCRIPT = "--faults-script";
 
     @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
@@ -81,6 +82,13 @@ final class RelayFlags {
                 paramLabel = "b=URL,…",
                 description = "with --local, where the relay of each other member listens for uplinks")
         @Nullable String uplinks;
+
+        @Option(
+                names = FORWARD_PATHS,
+                paramLabel = "METHOD:PATH,…",
+                description =
+                        "requests to forward besides those of etcd's members, as in GET:/debug/pprof/* (default: none)")
+        @Nullable String forwardPaths;
     }
 
     static final class Experiments extends ExperimentOptions {

@@ -7,6 +7,9 @@ import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.client.connector.ClientTls;
 import dev.rafthttp.client.connector.PeerAddresses;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.peer.ClusterCheck;
+import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.Failures;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.TlsReloader;
@@ -14,14 +17,17 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.io.ClientConnector;
@@ -63,18 +69,30 @@ public final class Forwarder extends ProxyHandler.Reverse {
      */
     private static final int MAX_CONNECTIONS = 1 << 16;
 
+    /** How long a connection is used. Only a new one looks the name of the next hop up again. */
+    private static final Duration MAX_CONNECTION_AGE = Duration.ofSeconds(2);
+
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
     private final QueuedThreadPool threads;
     private final String relay;
     private final PostInspector posts;
+    private final PeerPaths paths;
+    private final Supplier<ClusterCheck> cluster;
+    private final int maxAnonymous;
+
+    /** The requests under way that name no sender, the oldest first. Guarded by its own lock. */
+    private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
+
     private final MemberId member;
     private final HttpClientTransportOverHTTP connections;
 
     /**
      * @param member the member that the requests are for
      * @param nextHop of that member, asked for each request
+     * @param cluster checks the headers of posts; asked for each, because the version of the member may change
+     * @param maxAnonymous how many requests that name no sender may be under way
      * @param threads shared, and neither started nor stopped here
      * @param relay the name of this run in {@code Via}
      * @param tls with next hops; empty: none
@@ -82,16 +100,27 @@ public final class Forwarder extends ProxyHandler.Reverse {
     public Forwarder(
             MemberId member,
             Supplier<URI> nextHop,
+            PeerPaths paths,
+            Supplier<ClusterCheck> cluster,
+            int maxAnonymous,
             QueuedThreadPool threads,
             String relay,
             PostInspector posts,
             Optional<TlsReloader> tls) {
         super(request -> HttpURI.build(nextHop.get().resolve("/").toString())
-                .pathQuery(request.getHttpURI().getPathQuery()));
+                .pathQuery(paths.routeOf(request).target()));
+        this.paths = paths;
+        this.cluster = cluster;
+        this.maxAnonymous = maxAnonymous;
         this.threads = threads;
         this.relay = relay;
         this.posts = posts;
         this.connections = ClientTls.transport(tls);
+        ClientTls.limitAge(
+                connections,
+                tls.map(files -> files.files().renewalStep())
+                        .filter(step -> step.compareTo(MAX_CONNECTION_AGE) < 0)
+                        .orElse(MAX_CONNECTION_AGE));
         this.member = member;
     }
 
@@ -119,41 +148,75 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        boolean isPost = isPipeline(request) || isSnapshot(request);
-        Optional<Refused> refused = RequestRules.check(request)
-                .or(() -> isPost ? posts.admit(request, isSnapshot(request)) : Optional.empty());
+        Route route = paths.routeOf(request);
+        Optional<Refused> refused = RequestRules.check(request, route, cluster.get())
+                .or(() ->
+                        route.isPost() ? posts.admit(request, route.kind() == Route.Kind.SNAPSHOT) : Optional.empty());
         if (refused.isPresent()) {
             posts.refuseBody(request, response, callback, refused.get());
             return true;
         }
-        if (isPipeline(request)) {
+        boolean isMessage = route.kind() == Route.Kind.MESSAGE;
+        // A small body is collected too, so that a slow sender holds no connection to the member.
+        if (isMessage || (route.kind() == Route.Kind.PEER_API && request.getLength() > 0)) {
             posts.collect(
-                    request, response, callback, whole -> super.handle(new RelayedRequest(whole), response, callback));
+                    request,
+                    response,
+                    callback,
+                    isMessage,
+                    whole -> super.handle(new RelayedRequest(whole), response, callback));
             return true;
         }
         return super.handle(new RelayedRequest(request), response, callback);
     }
 
-    private static boolean isPipeline(Request request) {
-        return HttpMethod.POST.is(request.getMethod()) && Protocol.PIPELINE_PATH.equals(path(request));
-    }
-
-    private static boolean isSnapshot(Request request) {
-        return HttpMethod.POST.is(request.getMethod()) && Protocol.SNAPSHOT_PATH.equals(path(request));
-    }
-
-    private static String path(Request request) {
-        String path = request.getHttpURI().getCanonicalPath();
-        return path == null ? "" : path;
-    }
-
     @Override
     protected org.eclipse.jetty.client.Request newProxyToServerRequest(Request request, HttpURI rewritten) {
-        return super.newProxyToServerRequest(request, rewritten)
+        org.eclipse.jetty.client.Request onward = super.newProxyToServerRequest(request, rewritten)
                 .tag(member)
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 // Jetty has a connection then, and writes next.
-                .onRequestBegin(onward -> posts.begun(request));
+                .onRequestBegin(begun -> posts.begun(request));
+        if (paths.routeOf(request).isPost()) {
+            return AnyHostClient.closingOnRefusal(onward);
+        }
+        // Refusals keep their connection here: anybody can cause them at any rate, and would use up the local ports.
+        return onward.onRequestQueued(this::limitAnonymous).onComplete(result -> forget(onward));
+    }
+
+    /**
+     * Gives up the oldest request without a sender if there are too many. They have no limit of their rate, and go on when their
+     * client has gone. Refusing the newest instead would let anybody stop the renewal of leases.
+     */
+    private void limitAnonymous(org.eclipse.jetty.client.Request onward) {
+        org.eclipse.jetty.client.Request oldest;
+        synchronized (anonymous) {
+            anonymous.add(onward);
+            if (anonymous.size() <= maxAnonymous) {
+                return;
+            }
+            oldest = anonymous.iterator().next();
+            anonymous.remove(oldest);
+        }
+        var ignored = oldest.abort(
+                new RejectedExecutionException("more than " + maxAnonymous + " requests without a sender"));
+    }
+
+    private void forget(org.eclipse.jetty.client.Request onward) {
+        synchronized (anonymous) {
+            anonymous.remove(onward);
+        }
+    }
+
+    @Override
+    protected void copyRequestHeaders(Request request, org.eclipse.jetty.client.Request onward) {
+        super.copyRequestHeaders(request, onward);
+        for (String name : List.of(Protocol.SERVER_VERSION, Protocol.MIN_CLUSTER_VERSION)) {
+            String version = request.getHeaders().get(name);
+            if (version != null) {
+                onward.headers(headers -> headers.put(name, ServerVersion.withoutPrefix(version)));
+            }
+        }
     }
 
     /** Adds only what the frontend's {@code LoopGuard} looks for, so that etcd members see otherwise unchanged headers. */
@@ -165,7 +228,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     @Override
     protected org.eclipse.jetty.client.Request.Content newProxyToServerRequestContent(
             Request request, Response response, org.eclipse.jetty.client.Request onward) {
-        return isSnapshot(request)
+        return paths.routeOf(request).kind() == Route.Kind.SNAPSHOT
                 ? posts.peek(request)
                 : super.newProxyToServerRequestContent(request, response, onward);
     }
@@ -173,7 +236,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     @Override
     protected org.eclipse.jetty.client.Response.CompleteListener newServerToProxyResponseListener(
             Request request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
-        return isPipeline(request) || isSnapshot(request)
+        return paths.routeOf(request).isPost()
                 ? new ResponseToPost((RelayedRequest) request, onward, response, callback)
                 : new ResponseListener((RelayedRequest) request, onward, response, callback);
     }
@@ -261,7 +324,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Passes a response to a post on, unless it is a 403 that does not say that the sender has been removed.
+     * Passes a response to a post on, unless it is a 403 or 410 by which no member says that the sender has been removed.
      *
      * <p>WIRE: etcd takes any 403 on a post for its removal, and stops for good. A proxy's 403 has other reasons, and
      * becomes a 502 with the proxy's words.
@@ -289,7 +352,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         @Override
         void write(org.eclipse.jetty.client.Response upstream, Content.Chunk chunk, Runnable demander) {
-            if (upstream.getStatus() != HttpStatus.FORBIDDEN_403) {
+            if (!Refusal.mayMeanRemoval(upstream.getStatus())) {
                 super.write(upstream, chunk, demander);
                 return;
             }
@@ -302,19 +365,29 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         @Override
         void writeEnd(org.eclipse.jetty.client.Response upstream) {
-            if (upstream.getStatus() != HttpStatus.FORBIDDEN_403) {
+            if (!Refusal.mayMeanRemoval(upstream.getStatus())) {
                 super.writeEnd(upstream);
                 return;
             }
             ByteString body = forbidden.toByteString();
             String words = body.toStringUtf8().strip();
-            if (words.equals(Protocol.POST_FROM_REMOVED_MEMBER)) {
+            if (Refusal.meaning(
+                            Refusal.Asked.POST,
+                            posts.cluster(),
+                            upstream.getHeaders()::get,
+                            upstream.getStatus(),
+                            words)
+                    == Refusal.Meaning.REMOVED) {
                 response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.size());
                 response.write(true, body.asReadOnlyByteBuffer(), this);
                 return;
             }
             response.getHeaders().clear();
-            posts.refuse(response, this, HttpStatus.BAD_GATEWAY_502, "the next hop answered 403 \"" + words + "\"");
+            posts.refuse(
+                    response,
+                    this,
+                    HttpStatus.BAD_GATEWAY_502,
+                    "the next hop answered " + upstream.getStatus() + " \"" + words + "\"");
         }
     }
 

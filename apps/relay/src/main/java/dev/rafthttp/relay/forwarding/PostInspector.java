@@ -97,12 +97,17 @@ public final class PostInspector {
         this.proxied = proxied;
         this.faults = faults;
         this.removed = removed;
-        this.rules = new MessageRules(proxied, removed);
+        this.rules = new MessageRules(proxied, removed, true);
         this.traffic = traffic;
         this.access = limits.access();
         this.maxMessageBytes = limits.heap().postBytes();
         this.frame = new FrameLimits(maxMessageBytes);
         this.received = received;
+    }
+
+    /** The cluster of the relay. */
+    ClusterId cluster() {
+        return cluster;
     }
 
     /** Decides about a post by its headers. A snapshot that is not refused has a slot until its request ends. */
@@ -154,11 +159,12 @@ public final class PostInspector {
     }
 
     /**
-     * Reads a whole {@code POST /raft}, and passes it on or refuses it.
+     * Reads the whole body of a request, and passes it on or refuses it.
      *
+     * @param isMessage whether the body is a Raft message, which is checked
      * @param onward takes the request with its body
      */
-    void collect(Request request, Response response, Callback callback, Consumer<Request> onward) {
+    void collect(Request request, Response response, Callback callback, boolean isMessage, Consumer<Request> onward) {
         if (request.getLength() > maxMessageBytes) {
             tooLarge(request, response, callback);
             return;
@@ -170,7 +176,7 @@ public final class PostInspector {
                     public void whole(ByteString body) {
                         Refusal refusal;
                         try {
-                            refusal = inspect(request, body, charge, false);
+                            refusal = isMessage ? inspect(request, body, charge, false) : null;
                         } catch (OutOfMemoryError | NoRoomException e) {
                             // Decoding failed. Nothing has been counted or passed on.
                             memoryLimitExceeded(e);
@@ -230,9 +236,7 @@ public final class PostInspector {
     void refuseBody(Request request, Response response, Callback callback, Refused refused) {
         log(request, refused);
         Refusal refusal = refused.refusal();
-        if (refusal == Refusal.METHOD_NOT_ALLOWED) {
-            response.getHeaders().put(HttpHeader.ALLOW, "POST");
-        }
+        refused.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
         refuse(response, RefusedBody.lingering(request, response, callback), refusal.status(), refused.line());
     }
 
@@ -349,6 +353,14 @@ public final class PostInspector {
             Visitors.unusable(request.getConnectionMetaData());
             undecodable(request, bytes.size() + " bytes that are no message: " + e.getMessage());
             return Refusal.POST_NO_MESSAGE;
+        }
+        if (WireTypes.areWrong(message) || WireTypes.areAmbiguous(bytes)) {
+            Visitors.unusable(request.getConnectionMetaData());
+            undecodable(request, bytes.size() + " bytes with a field that etcd would read differently, or not at all");
+            return Refusal.POST_NO_MESSAGE;
+        }
+        if (!CertifiedPosts.isStillCertified(request)) {
+            return Refusal.CERTIFICATE_MISMATCH;
         }
         String header = request.getHeaders().get(Protocol.SERVER_FROM);
         Optional<MemberId> sender = header == null ? memberOf(message.getFrom()) : parse(header);

@@ -76,6 +76,9 @@ final class Coupling {
     private boolean attached;
     private @Nullable Throwable end;
 
+    /** The response to the next offer of a source; null for the usual one. */
+    private @Nullable RaftTransportException notice;
+
     /** The state of the source. */
     private enum State {
         /** There is none. */
@@ -178,6 +181,12 @@ final class Coupling {
     /** The other relay, beside the writer, offers the messages. */
     void sourceAsked(StreamRequest request) {
         act(() -> {
+            RaftTransportException told = notice;
+            notice = null;
+            if (told != null && state == State.IDLE && asked == null) {
+                request.refuse(told);
+                return;
+            }
             if (state == State.AWAITED && !source.isDialled()) {
                 state = State.OPEN;
                 request.accept();
@@ -305,6 +314,15 @@ final class Coupling {
     /** Tells a waiting reader why it gets no stream. */
     void refuse(RaftTransportException cause) {
         act(() -> refuseAsked(cause));
+    }
+
+    /** Refuses the next offer of the other relay with this cause, if it comes soon and the reader does not ask for it. */
+    @SuppressWarnings("ReferenceEquality") // a later notice has its own timer
+    void refuseNextSource(RaftTransportException cause) {
+        act(() -> {
+            notice = cause;
+            timer.after(REOPENING, () -> act(() -> notice = notice == cause ? null : notice));
+        });
     }
 
     private boolean hasSource() {

@@ -5,6 +5,7 @@ import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.error.PeerUnreachableException;
 import dev.rafthttp.error.RaftTransportException;
+import dev.rafthttp.error.RemovedMemberException;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
 import java.util.Map;
@@ -15,6 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * All couplings. Passes each event of a member proxy's stream to the coupling that the stream belongs to. Any thread.
@@ -26,6 +29,8 @@ final class Couplings {
     /** What the proxy of a member announces until the member has announced its own version. */
     static final ServerVersion UNTOLD = new ServerVersion(3, 6, 0);
 
+    private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
+
     private final Topology topology;
     private final Function<MemberId, Optional<StreamControl>> streams;
     private final Coupling.Timer timer;
@@ -34,6 +39,9 @@ final class Couplings {
 
     /** The etcd versions that the members have announced. Their member proxies announce the same. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
+
+    /** For people: the members of which another member has said that they are removed, and has not accepted them since. */
+    private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
     /** @param streams gives the streams of a member's proxy, if there is one now */
     Couplings(
@@ -75,6 +83,7 @@ final class Couplings {
     /** A member has been removed. */
     void forget(MemberId member) {
         versions.remove(member);
+        forgetRemoval(member);
         couplings.forEach((link, coupling) -> {
             if (link.from().equals(member) || link.to().equals(member)) {
                 couplings.remove(link, coupling);
@@ -83,13 +92,32 @@ final class Couplings {
         });
     }
 
-    /** Refuses the streams for which a member is waiting. */
-    void refuse(MemberId member, RaftTransportException cause) {
-        couplings.forEach((link, coupling) -> {
-            if (link.to().equals(member)) {
-                coupling.refuse(cause);
-            }
-        });
+    Map<MemberId, Removal> removals() {
+        return Map.copyOf(removals);
+    }
+
+    void forgetRemoval(MemberId member) {
+        removals.remove(member);
+    }
+
+    /**
+     * Passes one response on which says that a member has been removed. The member waits for a stream from the one who said so. If
+     * it waits at another relay, that relay is told when it next dials the opposite direction.
+     */
+    private void passOnRemoval(Link asked, RemovedMemberException cause) {
+        Removal removal = Removal.told(asked.to(), cause);
+        if (removals.putIfAbsent(asked.to(), removal) == null) {
+            LOG.warn(
+                    "member {} has been removed from its cluster, as another member says, and is told so: {}",
+                    asked.to(),
+                    cause.getMessage());
+            events.memberRemoved(removal);
+        }
+        if (topology.isDirect(asked.to())) {
+            tell(asked, coupling -> coupling.refuse(cause));
+        } else {
+            tell(new Link(asked.to(), asked.from(), asked.type()), coupling -> coupling.refuseNextSource(cause));
+        }
     }
 
     /**
@@ -154,6 +182,10 @@ final class Couplings {
 
         @Override
         public void opened(MemberId peer, StreamType type, Direction direction) {
+            if (!removals.isEmpty()) {
+                removals.computeIfPresent(
+                        proxied, (member, removal) -> removal.toldBy().equals(Optional.of(peer)) ? null : removal);
+            }
             if (direction == Direction.INBOUND) {
                 tell(source(peer, type), Coupling::sourceOpened);
             } else {
@@ -180,6 +212,9 @@ final class Couplings {
         @Override
         public void refused(MemberId peer, StreamType type, RaftTransportException cause) {
             events.dialFailed(peer, proxied, type, cause);
+            if (cause instanceof RemovedMemberException removed) {
+                passOnRemoval(source(peer, type), removed);
+            }
             if (topology.isDirect(peer)) {
                 tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
             } else {

@@ -2,9 +2,11 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.jetty.Selectors;
 import dev.rafthttp.member.UrlHost;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.runtime.TlsReloader;
+import dev.rafthttp.server.PlainErrors;
 import dev.rafthttp.server.connector.PeerConnectors;
 import java.io.IOException;
 import java.net.URI;
@@ -15,14 +17,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
@@ -46,37 +50,35 @@ final class Frontend implements AutoCloseable {
 
     /**
      * @param threads shared, and neither started nor stopped here
+     * @param mayBeMember whether a member could have sent a request
      * @param grace how long requests may go on when it is closed
      * @param tls at all URLs; empty: at none
      * @param access limits for the connections of members and unauthenticated clients
      */
     Frontend(
-            QueuedThreadPool threads, Handler handler, Duration grace, Optional<TlsReloader> tls, AccessLimits access) {
+            QueuedThreadPool threads,
+            Predicate<Request> mayBeMember,
+            Handler handler,
+            Duration grace,
+            Optional<TlsReloader> tls,
+            AccessLimits access) {
         jetty = new Server(threads);
         // Jetty's own timeout would also wait for unused connections.
         jetty.setStopTimeout(0);
         this.requests = new GracefulHandler(handler);
         this.grace = grace;
-        jetty.setErrorHandler(terseErrors());
+        jetty.setErrorHandler(new PlainErrors());
         peers = new PeerConnectors(http(), UNUSED_TIMEOUT, access, tls, System::nanoTime);
-        jetty.setHandler(peers.before(requests));
+        jetty.setHandler(peers.before(mayBeMember, requests));
     }
 
     private static HttpConfiguration http() {
         HttpConfiguration http = new HttpConfiguration();
-        // Only the member behind the frontend decides what a path means.
+        // PeerPaths refuses more than Jetty would, and in the words of etcd.
         http.setUriCompliance(UriCompliance.UNSAFE);
         // While there is a request. Jetty then puts the connector's own timeout back.
         http.setIdleTimeout(Forwarder.IDLE_TIMEOUT.toMillis());
         return http;
-    }
-
-    private static ErrorHandler terseErrors() {
-        ErrorHandler errors = new ErrorHandler();
-        errors.setShowStacks(false);
-        errors.setShowCauses(false);
-        errors.setShowOrigin(false);
-        return errors;
     }
 
     /**
@@ -125,6 +127,11 @@ final class Frontend implements AutoCloseable {
         } catch (IOException e) {
             throw new CannotListenException(url, e);
         }
+    }
+
+    /** The selector threads, by a description. Takes no lock. */
+    Map<String, Executor> selectors() {
+        return Selectors.of("frontend", jetty);
     }
 
     Map<String, Long> refusedConnections() {

@@ -15,17 +15,21 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.faults.RelayFaults;
+import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.runtime.LogLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -161,6 +165,7 @@ public final class MemberProxies implements AutoCloseable {
             proxy.update(member);
         }
         removed.remove(member.id());
+        couplings.forgetRemoval(member.id());
         for (MemberProxy other : proxies.values()) {
             other.meet(member);
         }
@@ -188,7 +193,10 @@ public final class MemberProxies implements AutoCloseable {
 
     /** Removes a member: it has no member proxy from now on, and is told that it has been removed. */
     public synchronized void remove(MemberId member) {
-        hold(Removal.byApi(member));
+        Removal removal = Removal.byApi(member);
+        if (removed.putIfAbsent(member, removal) == null) {
+            events.memberRemoved(removal);
+        }
         for (MemberProxy other : proxies.values()) {
             other.forget(member);
         }
@@ -200,20 +208,26 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    private void hold(Removal removal) {
-        if (removed.putIfAbsent(removal.member(), removal) == null) {
-            events.memberRemoved(removal);
-        }
-    }
-
     /** The member proxies of all members, in the order of the members' IDs. */
     public List<MemberProxy> all() {
         return new ArrayList<>(proxies.values());
     }
 
-    /** The members that are treated as removed, in the order of their IDs. */
+    /** The members that the API has removed, and those of which another member last said so; in the order of their IDs. */
     public List<Removal> removed() {
-        return new ArrayList<>(removed.values());
+        Map<MemberId, Removal> all = new TreeMap<>(couplings.removals());
+        all.putAll(removed);
+        return new ArrayList<>(all.values());
+    }
+
+    /** The threads for which traffic waits, by a description. Takes no lock. */
+    public Map<String, Executor> threads() {
+        Map<String, Executor> all = new LinkedHashMap<>();
+        all.put("thread pool", threads);
+        all.put("timer", task -> schedule(Duration.ZERO, task));
+        proxies.forEach((id, proxy) ->
+                proxy.threads().forEach((name, thread) -> all.put(name + " of the proxy of member " + id, thread)));
+        return all;
     }
 
     /** Closes all member proxies at the same time, so that all take no longer than one. */
@@ -269,20 +283,21 @@ public final class MemberProxies implements AutoCloseable {
         /** The sender decides, not the message's {@code from}, because members pass on proposals of others. */
         @Override
         public CompletionStage<Void> process(Message message, MemberId sender) {
-            if (message.getType() == MessageType.MsgApp && WireTypes.areWrong(message)) {
-                dropMalformed(sender);
+            if (WireTypes.areWrong(message)) {
+                dropMalformed(message.getType(), sender);
                 return TAKEN;
             }
             traffic.tap().saw(message);
             return way.apply(message, sender);
         }
 
-        private void dropMalformed(MemberId sender) {
-            traffic.of(sender, proxied).dropped(MessageType.MsgApp, "malformed");
+        private void dropMalformed(MessageType type, MemberId sender) {
+            traffic.of(sender, proxied).dropped(type, "malformed");
             long suppressed = malformed.acquire();
             if (suppressed >= 0) {
                 LOG.warn(
-                        "dropped MsgApp from member {} to member {}, because a field has the wrong wire type; {} more since the last such line",
+                        "dropped {} from member {} to member {}, because a field has the wrong wire type; {} more since the last such line",
+                        type,
                         sender,
                         proxied,
                         suppressed);
@@ -296,6 +311,11 @@ public final class MemberProxies implements AutoCloseable {
             }
             traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
             return TAKEN;
+        }
+
+        @Override
+        public boolean acceptsUnknownTypes() {
+            return true;
         }
 
         @Override
@@ -328,14 +348,7 @@ public final class MemberProxies implements AutoCloseable {
 
         @Override
         public void reportRemoved(RemovedMemberException cause) {
-            // The member itself is told when it dials the next time.
-            LOG.warn(
-                    "member {} has been removed from its cluster, as another member says, and is refused until it is"
-                            + " added again: {}",
-                    proxied,
-                    cause.getMessage());
-            hold(Removal.told(proxied, cause));
-            couplings.refuse(proxied, cause);
+            // The couplings pass on each such response, and this is called only for the first.
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.Protocol;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.TransportStatus;
@@ -11,11 +10,15 @@ import dev.rafthttp.codec.MemoryBudget;
 import dev.rafthttp.coupling.StreamControl;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.peer.ClusterCheck;
 import dev.rafthttp.peer.Peer;
+import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.forwarding.Forwarder;
+import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.PostInspector;
+import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.server.connector.CertifiedPosts;
 import dev.rafthttp.tls.PeerTls;
@@ -27,10 +30,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
-import org.eclipse.jetty.http.pathmap.ServletPathSpec;
 import org.eclipse.jetty.server.Handler;
-import org.eclipse.jetty.server.handler.PathMappingsHandler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
@@ -83,21 +88,54 @@ public final class MemberProxy implements AutoCloseable {
                 .build();
         ServletContextHandler streams = new ServletContextHandler("/");
         transport.mountStreamsOn(streams);
-        PathMappingsHandler paths = new PathMappingsHandler();
-        paths.addMapping(new ServletPathSpec(Protocol.STREAM_PATH + "/*"), streams);
+
         Handler forwarder = new Forwarder(
                 member.id(),
                 () -> this.member.nextHop(),
+                topology.paths(),
+                () -> new ClusterCheck(
+                        config.clusterId(),
+                        config.minClusterVersion(),
+                        version().orElse(Couplings.UNTOLD)),
+                limits.access().strangers(),
                 threads,
                 relay,
                 new PostInspector(
                         topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, received, faults),
                 transport.tls());
-        paths.addMapping(new ServletPathSpec("/"), certified(forwarder));
-        Handler guarded = new LoopGuard(relay, member.id(), paths);
-        Handler watched = new RefusalWatch(member.id(), traffic::isKnown, events, guarded);
+        Handler routed = new Router(topology.paths(), streams, certified(forwarder));
+        Handler guarded = new LoopGuard(relay, member.id(), routed);
+        Handler watched = new RefusalWatch(member.id(), topology.paths(), traffic::isKnown, events, guarded);
         Handler whole = new ErrorGuard(traffic::exchangeFailed, watched);
-        this.frontend = new Frontend(threads, whole, grace, transport.tls(), limits.access());
+        this.frontend = new Frontend(threads, this::mayBeMember, whole, grace, transport.tls(), limits.access());
+    }
+
+    private boolean mayBeMember(Request request) {
+        return switch (topology.paths().routeOf(request).kind()) {
+            case STREAM, MESSAGE, SNAPSHOT -> Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
+            case PEER_API -> true;
+            case EXTRA, REFUSED -> false;
+        };
+    }
+
+    /** Gives streams to the transport, and all other requests to the forwarder. */
+    private static final class Router extends Handler.Sequence {
+        private final PeerPaths paths;
+        private final Handler streams;
+        private final Handler others;
+
+        Router(PeerPaths paths, Handler streams, Handler others) {
+            super(streams, others);
+            this.paths = paths;
+            this.streams = streams;
+            this.others = others;
+        }
+
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) throws Exception {
+            return (paths.routeOf(request).kind() == Route.Kind.STREAM ? streams : others)
+                    .handle(request, response, callback);
+        }
     }
 
     /** The configuration of the transport that proxies a member. */
@@ -186,6 +224,13 @@ public final class MemberProxy implements AutoCloseable {
     /** Opens and closes its streams, each together with its other half. */
     StreamControl streams() {
         return transport.streams();
+    }
+
+    /** The threads for which its traffic waits, by a description. */
+    Map<String, Executor> threads() {
+        Map<String, Executor> threads = transport.threads();
+        threads.putAll(frontend.selectors());
+        return threads;
     }
 
     public TransportStatus status() {

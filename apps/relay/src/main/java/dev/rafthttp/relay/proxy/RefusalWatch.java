@@ -2,6 +2,8 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.forwarding.PeerPaths;
+import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.runtime.LogText;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -20,6 +22,7 @@ import org.eclipse.jetty.util.Callback;
  */
 final class RefusalWatch extends Handler.Wrapper {
     private final MemberId frontend;
+    private final PeerPaths paths;
     private final Predicate<MemberId> isKnown;
     private final RelayEvents events;
 
@@ -27,28 +30,27 @@ final class RefusalWatch extends Handler.Wrapper {
      * @param frontend the member at whose frontend this is
      * @param isKnown which senders events may name, so that requests cannot make up any number of them
      */
-    RefusalWatch(MemberId frontend, Predicate<MemberId> isKnown, RelayEvents events, Handler next) {
+    RefusalWatch(MemberId frontend, PeerPaths paths, Predicate<MemberId> isKnown, RelayEvents events, Handler next) {
         super(next);
         this.frontend = frontend;
+        this.paths = paths;
         this.isKnown = isKnown;
         this.events = events;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        Optional<RelayEvents.RequestKind> kind = kind(Request.getPathInContext(request));
+        Optional<RelayEvents.RequestKind> kind = kind(paths.routeOf(request));
         return super.handle(
                 request, kind.isEmpty() ? response : new WatchedResponse(request, response, kind.get()), callback);
     }
 
-    private static Optional<RelayEvents.RequestKind> kind(String path) {
-        if (path.startsWith(Protocol.STREAM_PATH)) {
-            return Optional.of(RelayEvents.RequestKind.STREAM);
-        }
-        return switch (path) {
-            case Protocol.PIPELINE_PATH -> Optional.of(RelayEvents.RequestKind.POST);
-            case Protocol.SNAPSHOT_PATH -> Optional.of(RelayEvents.RequestKind.SNAPSHOT);
-            default -> Optional.empty();
+    private static Optional<RelayEvents.RequestKind> kind(Route route) {
+        return switch (route.kind()) {
+            case STREAM -> Optional.of(RelayEvents.RequestKind.STREAM);
+            case MESSAGE -> Optional.of(RelayEvents.RequestKind.POST);
+            case SNAPSHOT -> Optional.of(RelayEvents.RequestKind.SNAPSHOT);
+            case PEER_API, EXTRA, REFUSED -> Optional.empty();
         };
     }
 

@@ -6,7 +6,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A member that the relay treats as removed: all its requests are refused until the member is put again.
+ * A member that has been removed. If the relay's API says so, all its requests are refused until it is put again. If another member
+ * says so, the relay refuses nothing by itself, and only passes each such response on.
  *
  * @param toldBy the member that said so; empty if the relay's API did
  * @param since when

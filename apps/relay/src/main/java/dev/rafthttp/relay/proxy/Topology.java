@@ -3,6 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.util.List;
@@ -20,8 +21,19 @@ import java.util.Optional;
  * @param local the member beside it; empty if the relay is alone
  * @param listenUplink where it listens for the other relays; there is one if there is a local member
  * @param tls at every frontend, target and uplink; empty: at none
+ * @param paths the requests that it lets through
  */
-public record Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI> listenUplink, Optional<PeerTls> tls) {
+public record Topology(
+        ClusterId cluster,
+        Optional<MemberId> local,
+        Optional<URI> listenUplink,
+        Optional<PeerTls> tls,
+        PeerPaths paths) {
+    /** A relay that lets only etcd's own requests through. */
+    public Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI> listenUplink, Optional<PeerTls> tls) {
+        this(cluster, local, listenUplink, tls, PeerPaths.ETCD);
+    }
+
     /** The scheme of every URL of a member. */
     public String scheme() {
         return tls.isPresent() ? "https" : "http";

@@ -76,6 +76,7 @@ public class PostInspectorFuzzTest {
                     Doing.as(Request.class, this::responseOfRequest),
                     Doing.as(Response.class, this::responseOfResponse),
                     Callback.from(() -> responses++),
+                    true,
                     onward::add);
 
             assertThat(onward.size() + responses).isEqualTo(1);

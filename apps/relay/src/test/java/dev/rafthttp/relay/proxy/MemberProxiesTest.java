@@ -1,7 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.events.EventLog;
@@ -15,13 +17,15 @@ import java.time.Duration;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A failed start leaves nothing behind. */
+/** A failed start leaves nothing behind, and a successful one shows its threads. */
 class MemberProxiesTest {
     private static final Error FAILURE = new OutOfMemoryError("of this test");
 
@@ -95,5 +99,24 @@ class MemberProxiesTest {
         assertThatThrownBy(() -> proxies().start(members)).isSameAs(FAILURE);
 
         assertIsReleased();
+    }
+
+    /** {@code /healthz} gives each of these threads a task. */
+    @Test
+    void shouldListTheThreadWhenAFrontendWaitsForIt() {
+        try (MemberProxies proxies = proxies()) {
+            proxies.start(List.of(member));
+            Set<String> ran = ConcurrentHashMap.newKeySet();
+
+            proxies.threads().forEach((name, thread) -> thread.execute(() -> ran.add(name)));
+
+            await().untilAsserted(() -> assertThat(ran)
+                    .isEqualTo(proxies.threads().keySet())
+                    .contains(
+                            "thread pool",
+                            "timer",
+                            "frontend selector 0 of the proxy of member a",
+                            "frontend selector 1 of the proxy of member a"));
+        }
     }
 }

@@ -1,0 +1,178 @@
+package dev.rafthttp.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What b sends is checked before the tap, a fault rule or the stream to a gets it. The test simulates both members. */
+class MessageChecksTest {
+    private static final String TERM_AS_BYTES = "2200";
+    private static final String WIDE_TAG_OF_FROM = "180c98808080100b";
+    private static final String UNKNOWN_TYPE_TOO = "0863";
+    private static final String VALID = "valid";
+    private static final String INVALID = "wrong";
+
+    private final ScriptedOrigin a = new ScriptedOrigin();
+    private final ScriptedOrigin b = new ScriptedOrigin();
+    private final URI frontendOfA = Relays.freeUrl();
+    private final URI frontendOfB = Relays.freeUrl();
+    private final List<String> tapped = new CopyOnWriteArrayList<>();
+    private final Relay relay = new Relay(
+            new LogNames(),
+            Relays.options(
+                    Limits.OF_JVM.withPeerTimeout(Duration.ofSeconds(30)),
+                    Experiment.NONE.withFaults(),
+                    Relays.member(Relays.A, frontendOfA, a.url()),
+                    Relays.member(Relays.B, frontendOfB, b.url())),
+            message -> tapped.add(message.getContext().toStringUtf8()));
+
+    private RawConnection reader;
+    private RawConnection writer;
+
+    @BeforeEach
+    void openTheStream() {
+        relay.start();
+        relay.addFaults(JsonParser.parseString("{\"rules\":[{\"action\":\"delay\",\"delay\":\"1ms\"}]}")
+                .getAsJsonObject());
+        reader = RawConnection.to(frontendOfB)
+                .send("GET /raft/stream/message/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
+                        + Relays.OF_CLUSTER + "\n");
+        writer = b.accept();
+        writer.head();
+        writer.send("HTTP/1.1 200 OK\n" + Relays.OF_CLUSTER + "Transfer-Encoding: chunked\n\n");
+        assertThat(reader.head()).startsWith("HTTP/1.1 200 ");
+        // The first link heartbeat: the stream is attached.
+        reader.bytes(1);
+    }
+
+    @AfterEach
+    void close() {
+        relay.close();
+        reader.close();
+        writer.close();
+        a.close();
+        b.close();
+    }
+
+    private static byte[] message(MessageType type, String context, String moreInHex) {
+        return Message.newBuilder()
+                .setType(type)
+                .setFrom(Relays.B.value())
+                .setTo(Relays.A.value())
+                .setContext(ByteString.copyFromUtf8(context))
+                .build()
+                .toByteString()
+                .concat(ByteString.fromHex(moreInHex))
+                .toByteArray();
+    }
+
+    private static byte[] framed(byte[] message) {
+        return ByteBuffer.allocate(Long.BYTES + message.length)
+                .putLong(message.length)
+                .put(message)
+                .array();
+    }
+
+    private void assertResponse(
+            int status, String path, String context, UnaryOperator<String> headers, String moreInHex) {
+        byte[] body = path.equals("/raft")
+                ? message(MessageType.MsgHeartbeat, context, moreInHex)
+                : framed(message(MessageType.MsgSnap, context, moreInHex));
+        String head = headers.apply(Relays.headOfB("POST " + path, body.length));
+        try (RawConnection client = RawConnection.to(frontendOfA)) {
+            assertThat(client.send(head).send(body).head()).as(head + moreInHex).startsWith("HTTP/1.1 " + status + " ");
+        }
+    }
+
+    private void assertOnlyTheValidMessagePassed() {
+        StringBuilder stream = new StringBuilder();
+        while (stream.indexOf(VALID) < 0) {
+            stream.append(reader.text(1));
+        }
+        assertThat(stream).doesNotContain(INVALID);
+        assertThat(tapped).containsExactly(VALID);
+    }
+
+    private void assertOnlyTheNextPostPasses() {
+        assertResponse(204, "/raft", VALID, head -> head, "");
+        assertOnlyTheValidMessagePassed();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/raft", "/raft/snapshot"})
+    void shouldRefuseAPostWhenItIsOfAnotherClusterOrVersion(String path) {
+        assertResponse(412, path, INVALID, head -> head.replace("cafe", "beef"), "");
+        assertResponse(412, path, INVALID, head -> head.replace("X-Etcd-Cluster-ID: cafe\n", ""), "");
+        assertResponse(412, path, INVALID, head -> head.replace("3.6.0", "2.3.0"), "");
+        assertResponse(412, path, INVALID, head -> head.replace("\n\n", "\nX-Min-Cluster-Version: 9.0.0\n\n"), "");
+
+        assertOnlyTheNextPostPasses();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/raft", "/raft/snapshot"})
+    void shouldRefuseAPostWhenTheMemberWouldGetOtherHeadersThanWereChecked(String path) {
+        for (String header : List.of(
+                "X-Server-From: c",
+                "x-etcd-cluster-id: beef",
+                "X-Server-Version: 3.5.0",
+                "X-Min-Cluster-Version: 3.0.0\nX-Min-Cluster-Version: 9.0.0",
+                "Connection: X-Server-From",
+                "Connection: keep-alive, x-etcd-cluster-id")) {
+            assertResponse(400, path, INVALID, head -> head.replace("\n\n", "\n" + header + "\n\n"), "");
+        }
+
+        assertOnlyTheNextPostPasses();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/raft", "/raft/snapshot"})
+    void shouldRefuseAPostWhenEtcdWouldReadItsMessageDifferently(String path) {
+        for (String more : List.of(TERM_AS_BYTES, WIDE_TAG_OF_FROM, UNKNOWN_TYPE_TOO)) {
+            assertResponse(400, path, INVALID, head -> head, more);
+        }
+
+        assertOnlyTheNextPostPasses();
+    }
+
+    @Test
+    void shouldDropAMessageOfTheMessageStreamWhenEtcdWouldReadItDifferently() {
+        for (byte[] message : List.of(
+                message(MessageType.MsgHeartbeat, INVALID, TERM_AS_BYTES),
+                message(MessageType.MsgHeartbeat, INVALID, UNKNOWN_TYPE_TOO),
+                message(MessageType.MsgHeartbeat, VALID, ""))) {
+            writer.send(Integer.toHexString(Long.BYTES + message.length) + "\n")
+                    .send(framed(message))
+                    .send("\n");
+        }
+
+        assertOnlyTheValidMessagePassed();
+        assertThat(relay.traffic()
+                        .of(Relays.B, Relays.A)
+                        .types()
+                        .get(MessageType.MsgHeartbeat)
+                        .dropped())
+                .isEqualTo(Map.of("malformed", 2L));
+    }
+}

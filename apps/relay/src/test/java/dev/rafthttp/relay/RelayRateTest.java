@@ -1,0 +1,124 @@
+package dev.rafthttp.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.RespondingOrigin;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The limits for unauthenticated clients do not hold up what members send. */
+class RelayRateTest {
+    private static final byte[] NO_BODY = {};
+
+    /** Four connections of unauthenticated clients. The rate is so low that it does not recover within a test. */
+    private static final AccessLimits FEW = new AccessLimits(16, 8, Duration.ofSeconds(30), 0, 1);
+
+    private final RespondingOrigin origin = new RespondingOrigin();
+    private final URI frontend = Relays.freeUrl();
+    private final RelayOptions options = Relays.options(
+            Limits.OF_JVM.withAccess(FEW),
+            Relays.member(Relays.A, frontend, origin.url()),
+            Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
+    private final Relay relay = new Relay(new LogNames(), options);
+
+    @BeforeEach
+    void start() {
+        relay.start();
+    }
+
+    @AfterEach
+    void close() {
+        relay.close();
+        origin.close();
+    }
+
+    private long tooFast() {
+        JsonObject refused = Relays.status(options)
+                .getAsJsonArray("proxies")
+                .get(0)
+                .getAsJsonObject()
+                .getAsJsonObject("refusedConnections");
+        return refused.has("too_fast") ? refused.get("too_fast").getAsLong() : 0;
+    }
+
+    private void assertResponse(int status, String head, byte[] body) {
+        try (RawConnection client = RawConnection.to(frontend)) {
+            assertThat(client.send(head).send(body).head()).as(head).startsWith("HTTP/1.1 " + status + " ");
+        }
+    }
+
+    /** Each body that is no message counts as 100 requests. */
+    private void useTheRateUp() {
+        for (int i = 0; i < 11; i++) {
+            assertResponse(400, Relays.headOfB("POST /raft", 1), new byte[] {-1});
+        }
+    }
+
+    @Test
+    void shouldNotDelayMembersWhenAnotherClientAtTheirAddressHasUsedTheRateUp() {
+        byte[] message = Relays.heartbeatOfB();
+        byte[] snapshot = Relays.snapshotHeader();
+        useTheRateUp();
+
+        assertResponse(204, "POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\n", new byte[] {8, 1});
+        assertResponse(204, "GET /version HTTP/1.1\nHost: a\n\n", NO_BODY);
+        assertResponse(204, "GET /raft/probing HTTP/1.1\nHost: a\n\n", NO_BODY);
+        assertResponse(204, Relays.headOfB("POST /raft", message.length), message);
+        assertResponse(204, Relays.headOfB("POST /raft/snapshot", snapshot.length), snapshot);
+        assertResponse(502, Relays.streamRequest(), NO_BODY);
+        assertThat(tooFast()).isZero();
+
+        await().untilAsserted(() -> {
+            useTheRateUp();
+            assertResponse(404, "GET /garbage HTTP/1.1\nHost: a\n\n", NO_BODY);
+            assertThat(tooFast()).isPositive();
+        });
+    }
+
+    @Test
+    void shouldNotDelayLeaseRenewalsWhenOneConnectionBringsMoreThanMayComeInARow() {
+        try (RawConnection client = RawConnection.to(frontend)) {
+            for (int i = 0; i < 1_200; i++) {
+                client.send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\n\b\1");
+                assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            }
+        }
+
+        assertThat(tooFast()).isZero();
+    }
+
+    @Test
+    void shouldGiveTheOldestRequestUpWhenTooManyWithoutASenderAreUnderWay() {
+        List<RawConnection> clients = new ArrayList<>();
+        List<RawConnection> forwarded = new ArrayList<>();
+        try (ScriptedOrigin silent = new ScriptedOrigin()) {
+            relay.membership().put(Relays.member(Relays.A, frontend, silent.url()));
+            for (int i = 0; i <= FEW.strangers(); i++) {
+                clients.add(RawConnection.to(frontend).send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\nab"));
+                forwarded.add(silent.accept());
+                forwarded.get(i).head();
+                forwarded.get(i).bytes(2);
+            }
+
+            assertThat(forwarded.get(0).isHungUpOn()).isTrue();
+            forwarded.get(FEW.strangers()).send("HTTP/1.1 204 No Content\n\n");
+            assertThat(clients.get(FEW.strangers()).head()).startsWith("HTTP/1.1 204 ");
+        } finally {
+            clients.forEach(RawConnection::close);
+            forwarded.forEach(RawConnection::close);
+        }
+    }
+}

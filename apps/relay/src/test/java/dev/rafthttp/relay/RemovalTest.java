@@ -1,0 +1,115 @@
+package dev.rafthttp.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.RespondingOrigin;
+import dev.rafthttp.relay.proxy.Topology;
+import java.net.URI;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Member b asks for the stream of a, and what listens at the target of a says, or seems to say, that b has been removed. */
+class RemovalTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Map<String, String> OF_MEMBER =
+            Map.of("X-Etcd-Cluster-ID", "cafe", "X-Server-Version", "3.6.0");
+
+    private final RespondingOrigin a = new RespondingOrigin();
+    private final URI frontendOfA = Relays.freeUrl();
+    private final Map<RelayOptions, Relay> relays = new LinkedHashMap<>();
+
+    @AfterEach
+    void close() {
+        relays.values().forEach(Relay::close);
+        a.close();
+    }
+
+    private void start(Topology topology, URI frontend, URI nextHopOfA, URI nextHopOfB) {
+        RelayOptions options = Relays.options(
+                topology,
+                Limits.OF_JVM.withPeerTimeout(LIMIT),
+                Experiment.NONE,
+                Relays.member(Relays.A, frontend, nextHopOfA),
+                Relays.member(Relays.B, Relays.freeUrl(), nextHopOfB));
+        Relay relay = new Relay(new LogNames(), options);
+        relays.put(options, relay);
+        relay.start();
+    }
+
+    private static Topology beside(MemberId local, URI uplink) {
+        return new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty());
+    }
+
+    private String ask() {
+        try (RawConnection b = RawConnection.to(frontendOfA)) {
+            return b.send(Relays.streamRequest()).head();
+        }
+    }
+
+    /** What the status of each relay lists, as "member by member". */
+    private List<String> removals() {
+        return relays.keySet().stream()
+                .flatMap(options -> Relays.status(options).getAsJsonArray("removed").asList().stream())
+                .map(JsonElement::getAsJsonObject)
+                .map(each -> each.get("member").getAsString() + " by "
+                        + each.get("toldBy").getAsString())
+                .toList();
+    }
+
+    @Test
+    void shouldRespond502AndListNoRemovalWhenAnotherServerIsAtTheTarget() {
+        start(Relays.alone(), frontendOfA, a.url(), Relays.freeUrl());
+
+        for (int status : new int[] {410, 403, 200}) {
+            for (Map<String, String> headers : List.of(
+                    Map.<String, String>of(), Map.of("X-Etcd-Cluster-ID", "beef", "X-Server-Version", "3.6.0"))) {
+                a.respond(status, headers);
+                assertThat(ask()).as("%d with %s", status, headers).startsWith("HTTP/1.1 502 ");
+            }
+        }
+        a.respond(410, Map.of("X-Etcd-Cluster-ID", "cafe"));
+        assertThat(ask()).as("without a version").startsWith("HTTP/1.1 502 ");
+
+        assertThat(removals()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldPassARemovalOnOnlyAsLongAsTheMemberRepeatsIt(boolean hasUplinks) {
+        a.respond(410, OF_MEMBER);
+        if (hasUplinks) {
+            URI uplinkOfA = Relays.freeUrl();
+            URI uplinkOfB = Relays.freeUrl();
+            start(beside(Relays.A, uplinkOfA), Relays.freeUrl(), a.url(), uplinkOfB);
+            start(beside(Relays.B, uplinkOfB), frontendOfA, uplinkOfA, Relays.freeUrl());
+        } else {
+            start(Relays.alone(), frontendOfA, a.url(), Relays.freeUrl());
+        }
+
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(ask())
+                        .startsWith("HTTP/1.1 410 ")
+                        .containsIgnoringCase("X-Etcd-Cluster-ID: cafe\n"));
+        assertThat(removals()).hasSize(relays.size()).containsOnly("b by a");
+
+        a.respond(200, OF_MEMBER);
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(ask()).startsWith("HTTP/1.1 200 "));
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(removals()).isEmpty());
+    }
+}
