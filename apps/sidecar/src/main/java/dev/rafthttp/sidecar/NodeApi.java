@@ -4,6 +4,7 @@ import dev.rafthttp.Protocol;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.BodyType;
+import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedRequestException;
@@ -39,6 +40,7 @@ public final class NodeApi extends Handler.Wrapper {
     private final SafetyWatch safety;
     private final FaultsApi faults;
     private final MetricsApi metrics;
+    private final Health health;
     private final Object version;
 
     /**
@@ -56,6 +58,7 @@ public final class NodeApi extends Handler.Wrapper {
             SafetyWatch safety,
             FaultsApi faults,
             MetricsApi metrics,
+            Health health,
             Object version) {
         super(snapshots);
         this.outgoing = outgoing;
@@ -67,6 +70,7 @@ public final class NodeApi extends Handler.Wrapper {
         this.safety = safety;
         this.faults = faults;
         this.metrics = metrics;
+        this.health = health;
         this.version = version;
     }
 
@@ -87,7 +91,7 @@ public final class NodeApi extends Handler.Wrapper {
             case "/v1/status" -> Json.get(request, response, callback, status.whole(RefusalLog.counts(request)));
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case Protocol.VERSION_PATH -> Json.get(request, response, callback, version);
-            case "/healthz" -> Json.get(request, response, callback, Json.ok());
+            case Health.PATH -> health.handle(request, response, callback);
             case "/readyz" -> ready(request, response, callback);
             default -> {
                 return super.handle(request, response, callback);

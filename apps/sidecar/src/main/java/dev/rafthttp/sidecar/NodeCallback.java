@@ -25,18 +25,22 @@ public final class NodeCallback implements RaftCallback {
     private final NodeEvents events;
     private final Tap tap;
     private final LongAdder errors;
+    private final boolean unknownTypes;
 
     /**
      * @param node takes each message, with the peer that sent it
      * @param tap gets a copy of each message
      * @param errors counts the exchanges with peers that an error of the JVM has ended
+     * @param unknownTypes whether the node gets messages of unknown types
      */
     public NodeCallback(
             BiFunction<Message, MemberId, CompletionStage<Void>> node,
             RemovedMembers removed,
             NodeEvents events,
             Tap tap,
-            LongAdder errors) {
+            LongAdder errors,
+            boolean unknownTypes) {
+        this.unknownTypes = unknownTypes;
         this.node = node;
         this.removed = removed;
         this.events = events;
@@ -53,6 +57,11 @@ public final class NodeCallback implements RaftCallback {
     public CompletionStage<Void> process(Message message, MemberId sender) {
         tap.saw(message);
         return node.apply(message, sender);
+    }
+
+    @Override
+    public boolean acceptsUnknownTypes() {
+        return unknownTypes;
     }
 
     @Override

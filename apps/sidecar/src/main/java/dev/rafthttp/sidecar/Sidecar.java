@@ -9,6 +9,7 @@ import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.metrics.History;
@@ -73,6 +74,7 @@ public final class Sidecar implements Service {
     private final Outgoing outgoing;
     private final NodeLink link;
     private final History history;
+    private final Health health;
     private final ApiServer api;
     private final Drain drain;
 
@@ -102,7 +104,12 @@ public final class Sidecar implements Service {
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         Optional<NodeFaults> nodeFaults = faults.map(NodeFaults::new);
         NodeCallback node = new NodeCallback(
-                nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put), removed, told, tap, errors);
+                nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put),
+                removed,
+                told,
+                tap,
+                errors,
+                options.unknownTypes());
         snapshotStore = new ReceivedSnapshots(
                 orReleased(() -> new FileSnapshotStore(
                         folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
@@ -141,6 +148,7 @@ public final class Sidecar implements Service {
                         transport::refusedRequests,
                         errors::sum)));
         history = metricsApi.history(SHOWN);
+        health = new Health(transport::threads);
         Handler handler = new NodeApi(
                 outgoing,
                 link,
@@ -161,6 +169,7 @@ public final class Sidecar implements Service {
                 safety,
                 new FaultsApi(faults, options.names()::named),
                 metricsApi,
+                health,
                 Json.version(config));
         api = new ApiServer(
                 options.listenNode(),
@@ -210,6 +219,7 @@ public final class Sidecar implements Service {
         });
         link.start();
         history.start();
+        health.start();
         api.start();
         LOG.info(
                 "sidecar of member {} in cluster {}, peers {}, for its node at {}",
@@ -272,6 +282,7 @@ public final class Sidecar implements Service {
     }
 
     private void end() {
+        health.close();
         inbox.close();
         link.close();
         // Before the transport, whose end would otherwise cause an event for every peer.

@@ -34,6 +34,7 @@ import java.util.Optional;
  * @param callback the URL to which received messages are posted; empty if the node reads them
  * @param callbackCa the CA that must have issued the certificate of an https callback; empty for the CAs that the JVM
  *     trusts
+ * @param unknownTypes whether the node gets messages whose type has an unknown number
  * @param snapshotDir the folder for received snapshot data
  * @param stateDir the folder for peers that were changed at run time
  * @param grace how long the sidecar may take to stop
@@ -55,6 +56,7 @@ public record SidecarOptions(
         Optional<PeerTls> nodeTls,
         Optional<URI> callback,
         Optional<TrustedCa> callbackCa,
+        boolean unknownTypes,
         Path snapshotDir,
         Path stateDir,
         Duration grace,
@@ -78,6 +80,7 @@ public record SidecarOptions(
                 nodeTls,
                 callback,
                 callbackCa,
+                unknownTypes,
                 folder.resolve("snapshots"),
                 folder.resolve("state"),
                 otherGrace,

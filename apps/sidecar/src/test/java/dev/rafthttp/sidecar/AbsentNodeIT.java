@@ -65,6 +65,7 @@ class AbsentNodeIT extends SidecarFixture {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                false,
                 folder.resolve("snapshots"),
                 folder.resolve("state"),
                 Duration.ofMillis(500),

@@ -322,6 +322,8 @@ class ApiDocumentTest extends SidecarFixture {
         // What a peer would have left here.
         Files.write(
                 folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
+        assertThat(exercise("get /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
+        assertThat(exercise("head /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
         String snapshotData = "/v1/snapshots/{term}-{index}";
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))

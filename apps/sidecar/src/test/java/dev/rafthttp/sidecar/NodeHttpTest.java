@@ -45,7 +45,7 @@ class NodeHttpTest extends SidecarFixture {
                 "/v1/events", "GET, HEAD",
                 "/v1/tap", "GET, HEAD",
                 "/v1/peers/b", "GET, HEAD, PUT, DELETE",
-                "/v1/snapshots", "POST",
+                "/v1/snapshots", "GET, HEAD, POST",
                 "/v1/snapshots/1-9", "GET, HEAD, DELETE",
                 "/v1/status", "GET, HEAD",
                 "/healthz", "GET, HEAD",

@@ -6,12 +6,15 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.LogLines;
 import java.io.BufferedReader;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -185,5 +188,33 @@ class PeersTest extends SidecarFixture {
                 .isEqualTo(405);
         assertThat(delete(one("a"))).isEqualTo(409);
         assertSet(json(get(peers)), List.of("b"), List.of());
+    }
+
+    @Test
+    void shouldChangeNothingWhenTheChangeCannotBeWritten() throws Exception {
+        a();
+        Files.createDirectories(folder.resolve("state-a/peers.json.new"));
+
+        assertThat(delete(one("b"))).isEqualTo(500);
+        assertThat(put(one("c"), peer(peerB)).statusCode()).isEqualTo(500);
+        assertThat(put(peers, "{\"peers\":{},\"removed\":[\"d\"]}").statusCode())
+                .isEqualTo(500);
+
+        assertSet(json(get(peers)), List.of("b"), List.of());
+    }
+
+    @Test
+    void shouldWarnAtTheStartWhenAConfiguredPeerIsListedAsRemoved() throws Exception {
+        Sidecar first = a();
+        delete(one("b"));
+        first.close();
+
+        try (LogLines log = LogLines.of(ChangesFile.class)) {
+            a();
+            assertThat(log.warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("member b", "peers.json", "restored from a backup");
+        }
     }
 }

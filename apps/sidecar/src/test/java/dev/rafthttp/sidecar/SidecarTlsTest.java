@@ -110,7 +110,7 @@ class SidecarTlsTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseARequestWhenItsSenderShowsNoCertificate() throws Exception {
+    void shouldRefuseARequestWhenItsSenderShowsACertificateOfAnotherCa() throws Exception {
         startA();
         // Trusts the CA, so that it is the sidecar that refuses.
         PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
@@ -126,7 +126,7 @@ class SidecarTlsTest extends SidecarFixture {
         assertThat(send(TlsMaterial.load(filesA).newContext(), request)).contains(200);
 
         await().untilAsserted(() -> assertThat(handshakes.warnings())
-                .anySatisfy(line -> assertThat(line).contains("it presents no certificate of the trusted CA")));
+                .anySatisfy(line -> assertThat(line).contains("comes from the CA \"CN=other\", which is not trusted")));
     }
 
     @Test

@@ -51,7 +51,7 @@ public final class SidecarAddress {
      */
     static UrlHost host(URI address) {
         String expected = "\"" + address + "\": expected http(s)://HOST:PORT or " + EXPECTED_UNIX;
-        if (!"http".equals(address.getScheme()) && !"https".equals(address.getScheme())) {
+        if (!"http".equalsIgnoreCase(address.getScheme()) && !"https".equalsIgnoreCase(address.getScheme())) {
             throw new IllegalArgumentException(expected);
         }
         try {

@@ -103,7 +103,7 @@ public final class SidecarHttp implements AutoCloseable {
 
     /** A request that is not sent yet. */
     Request request(HttpMethod method, String path) {
-        String scheme = "https".equals(sidecar.getScheme()) ? "https" : "http";
+        String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
         // The host is not in the URL, because Jetty's client would refuse some names that UrlHost allows.
         Request request =
                 address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);

@@ -12,6 +12,7 @@ import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.member.Dialect;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.PeerUrls;
 import dev.rafthttp.member.ServerVersion;
 import dev.rafthttp.member.UrlHost;
 import dev.rafthttp.runtime.TokenFile;
@@ -66,6 +67,8 @@ public final class SidecarChecks {
                 "http(s)://HOST:PORT/PATH",
                 errors);
         Optional<TrustedCa> callbackCa = callbackCa(callback);
+        boolean unknownTypes = Values.bool(SidecarFlags.UNKNOWN_TYPES, flags.api.unknownTypes, errors)
+                .orElse(false);
         checkPlaces(listenPeers, listenNode, callback);
         Optional<PeerTls> tls = flags.tls.check(
                 Map.of(optionOfListenPeers(), listenPeers),
@@ -96,6 +99,7 @@ public final class SidecarChecks {
                 nodeTls,
                 callback,
                 callbackCa,
+                unknownTypes,
                 snapshots.orElseGet(() -> Folders.usual(who.member(), "snapshots")),
                 state.orElseGet(() -> Folders.usual(who.member(), "state")),
                 grace,
@@ -150,7 +154,7 @@ public final class SidecarChecks {
     }
 
     private static URI callback(String text) {
-        URI url = URI.create(text);
+        URI url = PeerUrls.withLowerCaseScheme(URI.create(text));
         if (!"http".equals(url.getScheme()) && !"https".equals(url.getScheme()) || url.getUserInfo() != null) {
             throw new IllegalArgumentException(text);
         }

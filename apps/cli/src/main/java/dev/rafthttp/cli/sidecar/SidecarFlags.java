@@ -23,6 +23,7 @@ public final class SidecarFlags {
     static final String SERVER_VERSION = "--server-version";
     static final String LISTEN_PEER_URLS = "--listen-peer-urls";
     static final String CALLBACK_URL = "--callback-url";
+    static final String UNKNOWN_TYPES = "--deliver-unknown-types";
     static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
     static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
 
@@ -102,6 +103,14 @@ public final class SidecarFlags {
                 description = "the CA that must have issued the node's certificate, if " + CALLBACK_URL
                         + " is https, PEM (default: the CAs that Java trusts)")
         @Nullable String nodeTrustedCaFile;
+
+        @Option(
+                names = UNKNOWN_TYPES,
+                arity = "0..1",
+                fallbackValue = "true",
+                paramLabel = "BOOL",
+                description = "also give the node messages of types that raft.proto does not have (default: drop them)")
+        @Nullable String unknownTypes;
     }
 
     static final class State extends StateOptions {

@@ -5,6 +5,8 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.client.connector.AnyHostClient;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.runtime.Backoff;
+import dev.rafthttp.runtime.Handover;
+import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.FollowedCa;
 import dev.rafthttp.sidecarclient.LocalConnector;
@@ -12,10 +14,14 @@ import dev.rafthttp.tls.TrustedCa;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.client.BytesRequestContent;
@@ -34,8 +40,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Posts received messages to the node, in order. There is one post at a time. It carries the messages that came while
- * the post before was being answered. A post that is not answered with 2xx is repeated, unchanged, until it is.
- * Meanwhile the inbox fills, and then the peers are backpressured.
+ * the post before was being answered. It has at most {@link #MAX_POST_BYTES}, unless its only message is larger.
+ *
+ * <p>If the node refuses the content of a post, its messages are posted in smaller parts, and a message that is refused alone is
+ * dropped and counted. After any other failure the post is repeated until it succeeds. Meanwhile the inbox fills, and then the
+ * peers are backpressured.
  *
  * <p>The first post has no messages. It finds out whether there is a node.
  *
@@ -54,6 +63,16 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
      */
     private static final long WHOLE_POST_MILLIS = 30_000;
 
+    /** Large enough to make the round trips cheap, and what common servers take by default. */
+    static final int MAX_POST_BYTES = 1 << 20;
+
+    /** The statuses that blame the body, and not the state of the node. */
+    private static final Set<Integer> CONTENT_REFUSED =
+            Set.of(HttpStatus.BAD_REQUEST_400, HttpStatus.PAYLOAD_TOO_LARGE_413, HttpStatus.UNPROCESSABLE_ENTITY_422);
+
+    /** After so many successes in a row, posts that were made smaller may be twice as large again. */
+    private static final int SUCCESSES_TO_GROW = 64;
+
     private final URI url;
     private final NodeInbox inbox;
     private final long wholePostMillis;
@@ -66,12 +85,14 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
 
     // Belong to the owner of the token.
 
-    /** What is posted until it is answered with 2xx; null if the next post has to be made. */
+    /** What is posted until it is answered; null if the next post has to be made. */
     private byte @Nullable [] body = {};
 
-    /** Messages that were taken, and are not in a body yet. */
+    /** Messages that were taken, and that the node does not have yet. The first ones are in the body. */
     private final Frames frames = new Frames();
 
+    private final LogLimiter rejections = new LogLimiter(System::nanoTime);
+    private int successes;
     private boolean failing;
 
     /**
@@ -137,7 +158,12 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
     @Override
     public void signal() {
         if (!posting.get() && posting.compareAndSet(false, true)) {
-            next();
+            try {
+                // Not on this thread, which reads the network: a post reads the file with the token.
+                Handover.give(this::next, http.getExecutor());
+            } catch (RuntimeException | Error e) {
+                again(e.toString());
+            }
         }
     }
 
@@ -162,8 +188,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
     /** The body of the next post, which may be that of the last one again; null if no message waits. */
     private byte @Nullable [] messages() {
         if (body == null && (!frames.isEmpty() || inbox.take(frames) > 0)) {
-            body = frames.encode();
-            frames.clear();
+            body = frames.encodeNext();
         }
         return body;
     }
@@ -187,11 +212,55 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
             failing = false;
             attached = true;
             body = null;
+            frames.removePosted();
+            if (++successes % SUCCESSES_TO_GROW == 0) {
+                frames.limit = Math.min(MAX_POST_BYTES, 2 * frames.limit);
+            }
             backoff.reset();
             next();
             return;
         }
+        successes = 0;
+        if (CONTENT_REFUSED.contains(status) && frames.posted > 0) {
+            refused(status);
+            next();
+            return;
+        }
+        if (status == 0
+                && frames.posted > 1
+                && result.getRequest().getConnection() != null
+                && result.getRequestFailure() != null) {
+            // A server may close the connection at a body above its limit, and the reset may destroy its response.
+            split();
+        }
         again(result.isSucceeded() ? "it answered " + status : String.valueOf(result.getFailure()));
+    }
+
+    private void refused(int status) {
+        if (frames.posted > 1) {
+            split();
+            return;
+        }
+        Message message = frames.messages.element();
+        frames.removePosted();
+        body = null;
+        inbox.rejected();
+        long suppressed = rejections.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "dropped {} of {} bytes from member {}, because the node at {} answered {} to it alone; {} more since the last such line",
+                    message.getType(),
+                    message.getSerializedSize(),
+                    Long.toHexString(message.getFrom()),
+                    url,
+                    status,
+                    suppressed);
+        }
+    }
+
+    private void split() {
+        frames.limit = Objects.requireNonNull(body).length / 2;
+        body = null;
     }
 
     /** Tries again after a while. Called by the owner of the token, who keeps it. */
@@ -204,7 +273,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
             if (!failing) {
                 failing = true;
                 LOG.warn(
-                        "the node does not take messages at {}: {}; trying again, and holding the peers back",
+                        "the node does not take messages at {}: {}; trying again, with backpressure on the peers",
                         url,
                         reason);
             }
@@ -226,45 +295,59 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         }
     }
 
-    /** The messages of one post. */
+    /** The messages of the next posts. */
     private static final class Frames implements NodeInbox.Batch {
-        /** Large enough to make the round trips cheap, and small enough to be sent again. */
-        private static final int CAPACITY = 1 << 20;
+        private final Deque<Message> messages = new ArrayDeque<>();
 
-        private final List<Message> messages = new ArrayList<>();
-        private long bytes;
+        /** The largest body of more than one message. */
+        private int limit = MAX_POST_BYTES;
+
+        /** How many of the messages are in the last body. */
+        private int posted;
 
         @Override
         public int capacity() {
-            return CAPACITY;
+            return limit;
         }
 
         @Override
         public void add(Message message) {
             messages.add(message);
-            bytes += Long.BYTES + message.getSerializedSize();
         }
 
         boolean isEmpty() {
             return messages.isEmpty();
         }
 
-        void clear() {
-            messages.clear();
-            bytes = 0;
+        void removePosted() {
+            for (; posted > 0; posted--) {
+                messages.remove();
+            }
         }
 
-        byte[] encode() {
+        /** The first message, and as many more as fit within the limit. */
+        byte[] encodeNext() {
+            List<Message> some = new ArrayList<>();
+            long bytes = 0;
+            for (Message message : messages) {
+                long more = bytes + Long.BYTES + message.getSerializedSize();
+                if (more > limit && !some.isEmpty()) {
+                    break;
+                }
+                some.add(message);
+                bytes = more;
+            }
             byte[] body = new byte[Math.toIntExact(bytes)];
             CodedOutputStream out = CodedOutputStream.newInstance(body);
             try {
-                for (Message message : messages) {
+                for (Message message : some) {
                     out.writeFixed64NoTag(Long.reverseBytes(message.getSerializedSize()));
                     message.writeTo(out);
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException("writing to memory failed", e);
             }
+            posted = some.size();
             return body;
         }
     }

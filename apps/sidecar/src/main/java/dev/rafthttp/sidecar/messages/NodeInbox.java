@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.codec.DecodedSize;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,8 +20,9 @@ import java.util.concurrent.RejectedExecutionException;
  * of each stream and post may wait for capacity, and that stream or post is not read. This backpressures the peer. So nothing
  * is dropped here, memory does not grow, and no thread waits.
  *
- * <p>A peer that sends more than the node reads does not delay the others (ADR 39). Each peer has a queue, in which its
- * messages stay in order. The queues take turns, and each gives the node the same number of bytes. This is start-time
+ * <p>A peer that sends more than the node reads does not delay the others (ADR 39). Nor does its data delay its own
+ * heartbeats: each peer has one queue for MsgApp and MsgProp, and one for its urgent messages. Within a queue messages stay in
+ * order. Data leaves a quarter of the inbox to urgent messages. The queues take turns, and each gives the node the same number of bytes. This is start-time
  * fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996).
  *
  * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
@@ -34,7 +36,7 @@ public final class NodeInbox {
     private final long maxBytes;
 
     /** A queue is kept until its turn comes while it is empty. So a peer gains nothing by sending one message at a time. */
-    private final Map<MemberId, PeerQueue> queues = new HashMap<>();
+    private final Map<PeerQueue.Flow, PeerQueue> queues = new HashMap<>();
 
     /** The same queues, the one that is due first at the head. */
     private final PriorityQueue<PeerQueue> turns = new PriorityQueue<>(Comparator.comparingLong(PeerQueue::turn));
@@ -48,6 +50,7 @@ public final class NodeInbox {
     private boolean closed;
     private long taken;
     private long inDoubt;
+    private long rejected;
 
     private volatile Consumer consumer = () -> {};
 
@@ -59,8 +62,9 @@ public final class NodeInbox {
      * @param backpressured how many more messages wait for capacity: one for each stream and post that is not read meanwhile
      * @param taken how many messages were handed over to the node since the start
      * @param inDoubt how many of these were being written when the reader's connection was lost
+     * @param rejected how many of these the node's callback has refused for good
      */
-    public record Status(int messages, long bytes, int backpressured, long taken, long inDoubt) {}
+    public record Status(int messages, long bytes, int backpressured, long taken, long inDoubt, long rejected) {}
 
     /** Takes the messages. */
     interface Consumer {
@@ -91,7 +95,7 @@ public final class NodeInbox {
     }
 
     /**
-     * Adds a message, after the earlier ones of its peer. A message that is larger than the bound is accepted when nothing
+     * Adds a message, after the earlier ones of its peer and class. A message that is larger than the bound is accepted when nothing
      * else waits. Does not block.
      *
      * @param sender the peer whose stream or post brought the message
@@ -105,8 +109,8 @@ public final class NodeInbox {
             if (closed) {
                 throw closing();
             }
-            PeerQueue queue = queueOf(sender);
-            if (queue.firstBackpressured() != null || !hasCapacity(weight)) {
+            PeerQueue queue = queueOf(new PeerQueue.Flow(sender, MessageClass.of(message.getType())));
+            if (queue.firstBackpressured() != null || !hasCapacity(queue, weight)) {
                 CompletionStage<Void> stage = queue.addBackpressured(message);
                 backpressured++;
                 return stage;
@@ -123,18 +127,23 @@ public final class NodeInbox {
         return new RejectedExecutionException("the sidecar is closing, and takes no more messages for its node");
     }
 
-    private PeerQueue queueOf(MemberId peer) {
-        PeerQueue queue = queues.get(peer);
+    private PeerQueue queueOf(PeerQueue.Flow flow) {
+        PeerQueue queue = queues.get(flow);
         if (queue == null) {
-            queue = new PeerQueue(peer, turn);
-            queues.put(peer, queue);
+            queue = new PeerQueue(flow, turn);
+            queues.put(flow, queue);
             turns.add(queue);
         }
         return queue;
     }
 
-    private boolean hasCapacity(int weight) {
-        return messages == 0 || (messages < maxMessages && bytes + weight <= maxBytes);
+    private boolean hasCapacity(PeerQueue queue, int weight) {
+        return messages == 0 || (messages < part(maxMessages, queue) && bytes + weight <= part(maxBytes, queue));
+    }
+
+    /** The part of a bound that the class of a queue may fill. */
+    private static long part(long bound, PeerQueue queue) {
+        return queue.flow().messageClass() == MessageClass.BULK ? bound - bound / 4 : bound;
     }
 
     /** Sets the consumer. */
@@ -174,7 +183,7 @@ public final class NodeInbox {
             PeerQueue queue = turns.element();
             turn = queue.turn();
             if (queue.isEmpty()) {
-                queues.remove(turns.remove().peer());
+                queues.remove(turns.remove().flow());
                 continue;
             }
             if (queue.size() == 0) {
@@ -197,7 +206,7 @@ public final class NodeInbox {
      * Admits messages that are backpressured. A peer that already has its share of the inbox stays backpressured, so
      * that capacity is left for the others.
      *
-     * @param peers how many peers share the inbox
+     * @param peers how many queues share the inbox
      */
     private void admitWithinShares(long peers, List<CompletableFuture<Void>> admitted) {
         if (backpressured == 0) {
@@ -206,9 +215,9 @@ public final class NodeInbox {
         for (PeerQueue queue : turns) {
             Message next = queue.firstBackpressured();
             while (next != null
-                    && hasCapacity(DecodedSize.weight(next))
-                    && queue.size() * peers < maxMessages
-                    && queue.bytes() * peers < maxBytes) {
+                    && hasCapacity(queue, DecodedSize.weight(next))
+                    && queue.size() * peers < part(maxMessages, queue)
+                    && queue.bytes() * peers < part(maxBytes, queue)) {
                 admit(queue, admitted);
                 next = queue.firstBackpressured();
             }
@@ -240,8 +249,13 @@ public final class NodeInbox {
         inDoubt += count;
     }
 
+    /** The node will never take a message that was posted to it. */
+    synchronized void rejected() {
+        rejected++;
+    }
+
     public synchronized Status status() {
-        return new Status(messages, bytes, backpressured, taken, inDoubt);
+        return new Status(messages, bytes, backpressured, taken, inDoubt, rejected);
     }
 
     /** Refuses all further messages. The stages of messages that wait for capacity fail. */

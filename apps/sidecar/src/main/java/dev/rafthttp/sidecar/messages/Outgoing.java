@@ -33,7 +33,7 @@ public final class Outgoing {
         this.peers = peers;
         this.streams = streams;
         this.tap = tap;
-        this.rules = new MessageRules(member, peers::isRemoved);
+        this.rules = new MessageRules(member, peers::isRemoved, true);
         this.unsent = new UnsentMessages(events);
         this.posted = new MemoryBudget(receiveBytes).share("from the node");
     }

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.codec.DecodedSize;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.queue.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -9,27 +10,30 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one peer in the {@link NodeInbox}, in their order: first those that are admitted, then those that are
+ * The messages of one peer and class in the {@link NodeInbox}, in their order: first those that are admitted, then those that are
  * backpressured. Guarded by the lock of the inbox.
  */
 final class PeerQueue {
-    private final MemberId peer;
+    private final Flow flow;
     private final ArrayDeque<Message> waiting = new ArrayDeque<>();
     private final ArrayDeque<Backpressured> backpressured = new ArrayDeque<>(0);
     private long bytes;
     private long turn;
 
+    /** The messages that stay in order among themselves. */
+    record Flow(MemberId peer, MessageClass messageClass) {}
+
     /** A message that waits for capacity, and the stage for which its stream or post waits. */
     private record Backpressured(Message message, CompletableFuture<Void> taken) {}
 
     /** @param turn the turn of the first message */
-    PeerQueue(MemberId peer, long turn) {
-        this.peer = peer;
+    PeerQueue(Flow flow, long turn) {
+        this.flow = flow;
         this.turn = turn;
     }
 
-    MemberId peer() {
-        return peer;
+    Flow flow() {
+        return flow;
     }
 
     /** When the next message is due. It grows by the bytes of each message that is removed. */
@@ -94,7 +98,6 @@ final class PeerQueue {
 
     @Override
     public String toString() {
-        return "queue of peer " + peer + ": " + waiting.size() + " messages, " + backpressured.size()
-                + " backpressured";
+        return "queue of " + flow + ": " + waiting.size() + " messages, " + backpressured.size() + " backpressured";
     }
 }

@@ -72,6 +72,7 @@ public final class Peers {
                 (id, json) -> NodePeer.parse(id, json, usual),
                 Function.identity());
         this.changes = file.read();
+        file.warnOfRemoved(changes, configured.stream().map(NodePeer::id).toList());
         if (!changes.isWhole()) {
             configured.forEach(peer -> peers.put(peer.id().value(), peer));
         }
@@ -116,7 +117,7 @@ public final class Peers {
      * Adds a peer, or changes its URLs or its dialect.
      *
      * @throws RefusedRequestException if it is this member itself, has been removed, or is one too many
-     * @throws StateFileException if the change cannot be written; it then holds only until the sidecar ends
+     * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void put(NodePeer peer) {
         checkIsOther(peer.id());
@@ -130,24 +131,22 @@ public final class Peers {
         if (!peers.containsKey(peer.id().value())) {
             checkNumber(peers.size() + 1);
         }
+        commit(changes.with(peer.id(), peer));
         set(peer);
-        changes.put(peer.id(), peer);
-        file.write(changes);
     }
 
     /**
      * Removes a member, whether or not it is a peer. From then on its requests are refused.
      *
      * @throws RefusedRequestException if it is this member itself
-     * @throws StateFileException if the change cannot be written; it then holds only until the sidecar ends
+     * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void remove(MemberId id) {
         checkIsOther(id);
+        commit(changes.without(id));
         if (removed.add(id)) {
             forget(id);
-            changes.remove(id);
         }
-        file.write(changes);
     }
 
     /**
@@ -157,7 +156,7 @@ public final class Peers {
      * @param allRemoved the removed members; a member that is not among them no longer counts as removed
      * @throws RefusedRequestException if this member itself is among them, or a member is in both lists; nothing has
      *     changed then
-     * @throws StateFileException if the change cannot be written; it then holds only until the sidecar ends
+     * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void set(List<NodePeer> all, Set<MemberId> allRemoved) {
         checkNumber(all.size());
@@ -171,6 +170,7 @@ public final class Peers {
             }
         }
         allRemoved.forEach(this::checkIsOther);
+        commit(ChangesFile.Changes.whole(byId, allRemoved));
         // This comes first: otherwise a removed member would for a moment be told that it is unknown, and not that it
         // is removed.
         allRemoved.forEach(removed::add);
@@ -185,8 +185,11 @@ public final class Peers {
             }
         }
         all.forEach(this::set);
-        changes = ChangesFile.Changes.whole(byId, allRemoved);
-        file.write(changes);
+    }
+
+    private void commit(ChangesFile.Changes<NodePeer> next) {
+        file.write(next);
+        changes = next;
     }
 
     private void checkNumber(int all) {

@@ -2,6 +2,8 @@ package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
@@ -31,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * request.
  */
 final class OpenSnapshotData implements HttpContent {
+    /** The largest buffer that Jetty's pool keeps. */
+    private static final int BUFFER_BYTES = 64 << 10;
+
     private final SeekableByteChannel file;
     private final BasicFileAttributes attributes;
     private final Resource resource;
@@ -144,8 +149,13 @@ final class OpenSnapshotData implements HttpContent {
     public void writeTo(Content.Sink sink, long offset, long length, Callback callback) {
         try {
             long bytes = length < 0 ? attributes.size() - offset : length;
-            Content.copy(Content.Source.from(new ByteBufferPool.Sized(pool), file, offset, bytes), sink, callback);
-        } catch (Error e) {
+            // Given the channel and an offset, Jetty would read and discard all bytes before the offset.
+            InputStream data = Channels.newInputStream(file.position(offset));
+            Content.copy(
+                    Content.Source.from(new ByteBufferPool.Sized(pool, false, BUFFER_BYTES), data, 0, bytes),
+                    sink,
+                    callback);
+        } catch (IOException | Error e) {
             // Jetty would answer it like an error of the client.
             callback.failed(e);
         }

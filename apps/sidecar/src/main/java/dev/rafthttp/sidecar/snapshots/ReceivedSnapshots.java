@@ -18,14 +18,14 @@ import java.util.concurrent.CompletionStage;
 /**
  * The snapshot data that came from peers. Two snapshots with the same term and index share a file. Each of them has a claim
  * on it, and the file is deleted with the last claim. Otherwise, a node that deletes the first snapshot would also
- * delete the second, of which it may not have heard yet. Only the member that sent the first may send the second.
- * Another member could otherwise exchange the snapshot data that the node is about to read.
+ * delete the second, of which it may not have heard yet. Who may send the second is
+ * the rule of {@link SnapshotReceiver#storing}.
  *
  * <p>Any thread. Guarded by its own lock, which is not held while snapshot data is stored.
  */
 public final class ReceivedSnapshots implements SnapshotReceiver {
     private final FileSnapshotStore store;
-    private final RaftCallback callback;
+    private final SnapshotReceiver storing;
 
     /** The claims on each file. A file without an entry has one claim, of an unknown member. */
     private final Map<Path, Claims> claims = new HashMap<>();
@@ -35,7 +35,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     /** @param callback takes the message after its data has been stored */
     public ReceivedSnapshots(FileSnapshotStore store, RaftCallback callback) {
         this.store = store;
-        this.callback = callback;
+        this.storing = SnapshotReceiver.storing(store, callback);
     }
 
     @Override
@@ -43,11 +43,13 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
         long term = metadata.getTerm();
         long index = metadata.getIndex();
+        checkShare(snapshot.getFrom());
         // The claim comes first, so that the file stays if the node deletes the earlier snapshot meanwhile.
         claim(term, index, snapshot.getFrom());
         try {
-            store(term, index, snapshot.getFrom(), snapshotData);
-            return callback.process(snapshot).whenComplete((taken, failure) -> {
+            CompletionStage<Void> delivered = storing.receive(snapshot, snapshotData);
+            storedBy(term, index, snapshot.getFrom());
+            return delivered.whenComplete((taken, failure) -> {
                 if (failure != null) {
                     giveBack(term, index, failure);
                 }
@@ -58,25 +60,20 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    private void store(long term, long index, long sender, InputStream snapshotData) throws SnapshotStoreException {
-        try {
-            checkShare(sender);
-            store.save(term, index, snapshotData);
-        } catch (IOException e) {
-            throw new SnapshotStoreException(e);
-        }
-    }
-
     /** A member whose snapshots take more than is left gets no further one, so that there is capacity for the next leader's. */
-    private void checkShare(long sender) throws IOException {
+    private void checkShare(long sender) throws SnapshotStoreException {
         long stored = filesOf(sender).stream()
                 .mapToLong(file -> file.toFile().length())
                 .sum();
-        long free = store.freeBytes();
-        if (stored > free) {
-            throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored
-                    + " bytes from member " + Long.toHexString(sender) + ", and the last " + free
-                    + " bytes are kept for other members");
+        try {
+            long free = store.freeBytes();
+            if (stored > free) {
+                throw new IOException("snapshot storage limit exceeded: the node has not deleted " + stored
+                        + " bytes from member " + Long.toHexString(sender) + ", and the last " + free
+                        + " bytes are kept for other members");
+            }
+        } catch (IOException e) {
+            throw new SnapshotStoreException(e);
         }
     }
 
@@ -95,16 +92,19 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    private synchronized void claim(long term, long index, long sender) throws SnapshotStoreException {
+    private synchronized void claim(long term, long index, long sender) {
         Path file = path(term, index);
         Claims before = claims.getOrDefault(file, new Claims(sender, Files.exists(file) ? 1 : 0));
-        if (before.sender != sender) {
-            throw new SnapshotStoreException(
-                    new IOException("the node has not deleted the snapshot data of term " + term
-                            + " and index " + index + " that came from member "
-                            + Long.toHexString(before.sender)));
-        }
-        claims.put(file, new Claims(sender, before.count + 1));
+        claims.put(file, new Claims(before.sender, before.count + 1));
+    }
+
+    private synchronized void storedBy(long term, long index, long sender) {
+        claims.computeIfPresent(path(term, index), (file, before) -> new Claims(sender, before.count));
+    }
+
+    /** The snapshot data that is stored, by term and then by index. */
+    List<FileSnapshotStore.Stored> list() throws IOException {
+        return store.list();
     }
 
     /**

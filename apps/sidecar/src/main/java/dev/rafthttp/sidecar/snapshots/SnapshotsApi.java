@@ -13,9 +13,11 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.store.FileSnapshotStore;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /v1/snapshots}: sends snapshots of the node with their data, and gives the node the snapshot data that came
- * from peers, whole or in ranges.
+ * from peers: as a list, whole, or in ranges.
  */
 public final class SnapshotsApi extends Handler.Abstract {
     static final String PATH = "/v1/snapshots";
@@ -59,6 +61,17 @@ public final class SnapshotsApi extends Handler.Abstract {
     private final ResourceService files = new ResourceService();
     private final Semaphore sending = new Semaphore(MAX_SENDING);
     private final Set<PostedSnapshot> inFlight = ConcurrentHashMap.newKeySet();
+
+    private record Listing(List<Listed> snapshots) {}
+
+    /** Term and index are decimal strings, as in a message's JSON. */
+    private record Listed(String id, String term, String index, long bytes, Instant stored) {
+        static Listed of(FileSnapshotStore.Stored data) {
+            String term = Long.toUnsignedString(data.term());
+            String index = Long.toUnsignedString(data.index());
+            return new Listed(term + "-" + index, term, index, data.bytes(), data.stored());
+        }
+    }
 
     /** @param snapshotStore the snapshot data that came from peers */
     public SnapshotsApi(
@@ -86,8 +99,15 @@ public final class SnapshotsApi extends Handler.Abstract {
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         String path = Request.getPathInContext(request);
         if (path.equals(PATH)) {
-            if (Json.isAllowed(request, response, callback, "POST")) {
+            if (HttpMethod.POST.is(request.getMethod())) {
                 new PostedSnapshot(request, response, callback, events, outgoing.newDecoder(), this::send).begin();
+            } else if (Json.isAllowed(request, response, callback, "GET", "HEAD", "POST")) {
+                Json.respond(
+                        response,
+                        callback,
+                        HttpStatus.OK_200,
+                        new Listing(
+                                snapshotStore.list().stream().map(Listed::of).toList()));
             }
             return true;
         }

@@ -54,6 +54,10 @@ public final class NodeMetrics {
                         "Messages that were being written when the connection of the reader was lost",
                         () -> inbox.status().inDoubt()),
                 Collectors.counter(
+                        "rafthttp_node_rejected_messages_total",
+                        "Messages that were dropped, because the callback refused each of them alone",
+                        () -> inbox.status().rejected()),
+                Collectors.counter(
                         "rafthttp_node_dropped_messages_total",
                         "Messages of the node that were not sent, because they break a rule or are to no peer",
                         counter -> outgoing.unsent()

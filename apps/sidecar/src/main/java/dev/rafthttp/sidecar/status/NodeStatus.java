@@ -59,6 +59,7 @@ public final class NodeStatus {
             int backpressured,
             long taken,
             long inDoubt,
+            long rejected,
             Map<DropReason, Long> dropped) {}
 
     /**
@@ -121,6 +122,7 @@ public final class NodeStatus {
                 waiting.backpressured(),
                 waiting.taken(),
                 waiting.inDoubt(),
+                waiting.rejected(),
                 outgoing.unsent().counts());
     }
 }

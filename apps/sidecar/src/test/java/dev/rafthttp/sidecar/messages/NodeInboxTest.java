@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Peers share the inbox. The test simulates their streams and the node, on one thread. */
@@ -195,7 +196,7 @@ class NodeInboxTest {
         }
         taken.addAll(take(Integer.MAX_VALUE));
 
-        assertThat(inbox.status()).isEqualTo(new NodeInbox.Status(0, 0, 0, taken.size(), 0));
+        assertThat(inbox.status()).isEqualTo(new NodeInbox.Status(0, 0, 0, taken.size(), 0, 0));
         for (Stream stream : streams) {
             assertThat(stream.isBackpressured()).isFalse();
             assertThat(stream.among(taken).stream().map(Message::getIndex).toList())
@@ -216,5 +217,33 @@ class NodeInboxTest {
         assertThatThrownBy(() -> other.send(10)).isInstanceOf(RejectedExecutionException.class);
         assertThat(take(Integer.MAX_VALUE)).hasSize(MESSAGES);
         assertThat(inbox.isEmpty()).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MsgApp", "MsgProp"})
+    void shouldLetHeartbeatsOvertakeTheDataOfTheSamePeer(MessageType data) {
+        long sent = 0;
+        while (inbox.status().backpressured() == 0) {
+            inbox.put(
+                    message(flood.peer, sent++, 50_000).toBuilder()
+                            .setType(data)
+                            .build(),
+                    flood.peer);
+        }
+        take(1);
+        List<Message> heartbeats = LongStream.range(0, 10)
+                .mapToObj(index -> message(flood.peer, index, 0).toBuilder()
+                        .setType(MessageType.MsgHeartbeat)
+                        .build())
+                .toList();
+
+        heartbeats.forEach(each ->
+                assertThat(inbox.put(each, flood.peer).toCompletableFuture()).isDone());
+
+        assertThat(take(10_000)).startsWith(heartbeats.toArray(Message[]::new));
+        assertThat(take(Integer.MAX_VALUE))
+                .extracting(Message::getIndex)
+                .isSorted()
+                .contains(sent - 1);
     }
 }

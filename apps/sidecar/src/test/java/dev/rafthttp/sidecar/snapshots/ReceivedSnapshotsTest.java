@@ -66,13 +66,25 @@ class ReceivedSnapshotsTest {
 
         assertThatThrownBy(() -> snapshotStore.receive(other, new ByteArrayInputStream(new byte[7])))
                 .isInstanceOf(SnapshotStoreException.class)
-                .hasMessage(
-                        "the node has not deleted the snapshot data of term 7 and index 1200 that came from member a");
+                .hasMessage("member a has sent the snapshot of term 7 and index 1200 already");
 
         assertThat(snapshotStore.path(TERM, INDEX)).hasSize(100);
         assertGoneWithOneDelete(snapshotStore);
         snapshotStore.receive(other, new ByteArrayInputStream(new byte[7]));
         assertThat(snapshotStore.path(TERM, INDEX)).hasSize(7);
+    }
+
+    @Test
+    void shouldReplaceTheDataWhenTheLeaderOfALaterTermSendsTheSameSnapshot() throws Exception {
+        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
+        snapshotStore.receive(SNAPSHOT.toBuilder().setFrom(0xa).setTerm(7).build(), snapshotData());
+
+        snapshotStore.receive(
+                SNAPSHOT.toBuilder().setFrom(0xc).setTerm(8).build(), new ByteArrayInputStream(new byte[7]));
+
+        assertThat(snapshotStore.path(TERM, INDEX)).hasSize(7);
+        assertThat(snapshotStore.delete(TERM, INDEX)).isTrue();
+        assertGoneWithOneDelete(snapshotStore);
     }
 
     @Test

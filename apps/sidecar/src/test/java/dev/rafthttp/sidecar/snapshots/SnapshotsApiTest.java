@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.RaftCallback;
@@ -35,8 +36,11 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -100,6 +104,40 @@ class SnapshotsApiTest {
                 type.getClassLoader(),
                 new Class<?>[] {type},
                 (proxy, method, given) -> method.getName().equals("sendSnapshot") ? sending.get() : null));
+    }
+
+    private Path dataFile(long term, long index) {
+        return new FileSnapshotStore(folder.resolve("databases")).path(term, index);
+    }
+
+    @Test
+    void shouldListTheDataThatIsStored() throws Exception {
+        Files.write(dataFile(-1, 5), new byte[3]);
+        Files.write(dataFile(7, 1200), new byte[100]);
+
+        String list = http.send(
+                        HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH)).build(), BodyHandlers.ofString())
+                .body();
+
+        assertThat(JsonParser.parseString(list).getAsJsonObject().getAsJsonArray("snapshots"))
+                .map(JsonElement::getAsJsonObject)
+                .map(each -> each.get("id").getAsString() + " " + each.get("bytes"))
+                .containsExactly("7-1200 100", "18446744073709551615-5 3");
+    }
+
+    /** To read the hole before the range would take much longer than the test may. */
+    @Test
+    void shouldNotReadWhatIsBeforeARange() throws Exception {
+        long offset = 1L << 40;
+        try (SeekableByteChannel file = Files.newByteChannel(
+                dataFile(7, 9), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SPARSE)) {
+            file.position(offset).write(StandardCharsets.US_ASCII.encode("0123456789"));
+        }
+        HttpRequest range = HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
+                .header("Range", "bytes=" + (offset + 1) + "-" + (offset + 8))
+                .build();
+
+        assertThat(http.send(range, BodyHandlers.ofString()).body()).isEqualTo("12345678");
     }
 
     private int post() throws Exception {

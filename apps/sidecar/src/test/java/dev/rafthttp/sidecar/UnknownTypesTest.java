@@ -1,0 +1,40 @@
+package dev.rafthttp.sidecar;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.UnknownFieldSet;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import java.io.DataInputStream;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Messages whose type raft.proto does not have. In Java, Python and Rust their getter says MsgHup. */
+class UnknownTypesTest extends SidecarFixture {
+    private static final Message UNKNOWN = Sidecars.message(1).toBuilder()
+            .clearType()
+            .setUnknownFields(UnknownFieldSet.newBuilder()
+                    .addField(
+                            Message.TYPE_FIELD_NUMBER,
+                            UnknownFieldSet.Field.newBuilder().addVarint(99).build())
+                    .build())
+            .build();
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldReachTheNodeOnlyOnRequest(boolean isRequested) throws Exception {
+        SidecarOptions b = Sidecars.options(
+                Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty());
+        start(isRequested ? Sidecars.withUnknownTypes(b) : b);
+        a();
+        awaitStreams();
+        DataInputStream node = read();
+
+        post(Sidecars.frame(UNKNOWN));
+        post(frames(2, 2));
+
+        assertThat(next(node)).isEqualTo(isRequested ? UNKNOWN : Sidecars.message(2));
+    }
+}

@@ -1,0 +1,117 @@
+package dev.rafthttp.sidecar.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.ToIntBiFunction;
+import java.util.stream.IntStream;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A node whose server refuses some bodies. */
+class CallbackLimitTest {
+    private static final MemberId PEER = new MemberId(1);
+
+    private final NodeInbox inbox = new NodeInbox(64 << 20);
+    private final URI url = FreeUrls.next();
+    private final List<Long> taken = new CopyOnWriteArrayList<>();
+    private final List<Integer> bodySizes = new CopyOnWriteArrayList<>();
+    private final CallbackPoster poster = new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox);
+    private final Server node = new Server(new InetSocketAddress(url.getHost(), url.getPort()));
+
+    @AfterEach
+    void close() throws Exception {
+        poster.close();
+        node.stop();
+    }
+
+    /** Starts the node and the poster, when a backlog of messages with these sizes waits. */
+    private void deliver(ToIntBiFunction<Integer, List<Long>> status, IntStream sizes) throws Exception {
+        node.setHandler(new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws IOException {
+                ByteBuffer body = Content.Source.asByteBuffer(request);
+                int size = body.remaining();
+                bodySizes.add(size);
+                List<Long> indexes = new ArrayList<>();
+                while (body.hasRemaining()) {
+                    byte[] message = new byte[(int) body.getLong()];
+                    body.get(message);
+                    indexes.add(Message.parseFrom(message).getIndex());
+                }
+                response.setStatus(status.applyAsInt(size, indexes));
+                if (response.getStatus() == 204) {
+                    taken.addAll(indexes);
+                }
+                callback.succeeded();
+                return true;
+            }
+        });
+        node.start();
+        sizes.forEach(size -> inbox.put(
+                Message.newBuilder()
+                        .setType(MessageType.MsgApp)
+                        .setIndex(inbox.size())
+                        .setContext(ByteString.copyFrom(new byte[size]))
+                        .build(),
+                PEER));
+        poster.start();
+        await().until(() -> inbox.isEmpty() && poster.isIdle());
+    }
+
+    @Test
+    void shouldPostAtMostOneMebibyteWhenThereIsABacklog() throws Exception {
+        deliver((bytes, indexes) -> 204, IntStream.generate(() -> 100_000).limit(30));
+
+        assertThat(taken).hasSize(30).isSorted();
+        assertThat(bodySizes).allMatch(bytes -> bytes <= 1 << 20).hasSizeLessThan(10);
+    }
+
+    @Test
+    void shouldSplitPostsAndLoseNothingWhenTheLimitOfTheNodeIsLower() throws Exception {
+        deliver(
+                (bytes, indexes) -> bytes > 100_000 ? 413 : 204,
+                IntStream.generate(() -> 30_000).limit(50));
+
+        assertThat(taken).hasSize(50).isSorted();
+        assertThat(inbox.status().rejected()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {400, 413, 422})
+    void shouldDropOnlyTheMessageThatIsRefusedAlone(int status) throws Exception {
+        deliver((bytes, indexes) -> indexes.contains(2L) ? status : 204, IntStream.of(10, 10, 500, 10, 10));
+
+        assertThat(taken).containsExactly(0L, 1L, 3L, 4L);
+        assertThat(inbox.status().rejected()).isOne();
+        assertThat(poster.isAttached()).isTrue();
+    }
+
+    @Test
+    void shouldDropNothingWhenTheNodeRefusesEvenAnEmptyPost() throws Exception {
+        deliver((bytes, indexes) -> bodySizes.size() <= 2 ? 400 : 204, IntStream.of(10, 10));
+
+        assertThat(taken).containsExactly(0L, 1L);
+    }
+}
