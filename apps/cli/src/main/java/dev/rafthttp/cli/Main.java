@@ -2,6 +2,8 @@ package dev.rafthttp.cli;
 
 import dev.rafthttp.cli.decode.DecodeCommand;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.tap.TapCommand;
@@ -37,7 +39,7 @@ public final class Main {
         Thread.setDefaultUncaughtExceptionHandler(Main::uncaught);
         CountDownLatch stop = new CountDownLatch(1);
         CompletableFuture<Integer> status = new CompletableFuture<>();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
+        Shutdown.onSignal(stop::countDown, status);
         try {
             status.complete(run(args, System.getenv(), System.out, System.err, stop));
         } finally {
@@ -51,20 +53,12 @@ public final class Main {
     private static void uncaught(Thread thread, Throwable failure) {
         try {
             LoggerFactory.getLogger(Main.class).error("thread {} failed", thread.getName(), failure);
+            Logs.flush();
         } finally {
             if (failure instanceof Error) {
                 Runtime.getRuntime().halt(IN_DOUBT);
             }
         }
-    }
-
-    /**
-     * Runs on SIGTERM and Ctrl-C. Waits until the command has closed what it opened, and ends the process with the
-     * command's status; the JVM alone would use the signal's.
-     */
-    private static void endInOrder(CountDownLatch stop, CompletableFuture<Integer> status) {
-        stop.countDown();
-        Runtime.getRuntime().halt(status.join());
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.cli.options.Commands;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class MainTest {
     private static final String LAB = "a=http://127.0.0.1:11380,b=http://127.0.0.1:11381,c=http://127.0.0.1:11382";
@@ -393,5 +395,35 @@ class MainTest {
                                 + " --peer-cert-file and --peer-key-file",
                         "rafthttp relay: --targets \"https://127.0.0.1:2\": expected http, or else --peer-cert-file and"
                                 + " --peer-key-file");
+    }
+
+    @Test
+    void shouldDeriveTheSameIdsWhenTheSchemesAreInUpperCase() {
+        int status = run(
+                "member-id",
+                "--name=b",
+                "--initial-cluster",
+                LAB.replace("http", "HTTP"),
+                "--initial-cluster-token=lab");
+
+        assertThat(status).isZero();
+        assertThat(outLines()).containsExactly("member 2d6ad8dfaeaf7635", "cluster fa382b6b47c3c31");
+    }
+
+    @Test
+    void shouldPrintOneLineWhenACommandFailsInAWayThatNobodyHasForeseen() {
+        @CommandLine.Command(name = "failing")
+        class Failing implements Runnable {
+            @Override
+            public void run() {
+                throw new IllegalStateException("the API cannot be started", new IOException("Too many open files"));
+            }
+        }
+
+        int status = Commands.run(
+                new String[] {"failing"}, environment, print(out), print(err), errors -> List.of(new Failing()));
+
+        assertThat(status).isOne();
+        assertThat(errLines()).containsExactly("rafthttp failing: the API cannot be started: Too many open files");
     }
 }

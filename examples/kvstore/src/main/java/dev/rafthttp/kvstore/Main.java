@@ -4,6 +4,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportConfig;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.demo.DemoCommand;
 import dev.rafthttp.kvstore.kv.TransportFactory;
@@ -14,20 +15,16 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import picocli.CommandLine;
 
 /** Runs {@code rafthttp demo} and {@code rafthttp node}. */
 public final class Main {
-    /** The time that all members together have to close. After it, the process ends anyway. */
-    private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
     private Main() {}
 
     public static void main(String[] args) {
         StopSignal stop = new StopSignal();
         CompletableFuture<Integer> status = new CompletableFuture<>();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
+        Shutdown.onSignal(stop::raise, status);
         status.complete(run(args, Main::overHttp, System.getenv(), System.out, System.err, stop));
         System.exit(status.join());
     }
@@ -54,16 +51,5 @@ public final class Main {
                 .metrics(metrics)
                 .listen("127.0.0.1", port)
                 .build();
-    }
-
-    /**
-     * Runs on Ctrl-C and SIGTERM. Lets the command close everything, and then ends the process with the command's exit
-     * status. The JVM itself would use the signal's.
-     */
-    private static void endInOrder(StopSignal stop, CompletableFuture<Integer> status) {
-        stop.raise();
-        int known = status.completeOnTimeout(CommandLine.ExitCode.SOFTWARE, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join();
-        Runtime.getRuntime().halt(known);
     }
 }

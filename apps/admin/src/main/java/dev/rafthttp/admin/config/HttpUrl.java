@@ -68,7 +68,8 @@ public final class HttpUrl {
             throw new IllegalArgumentException(reason);
         });
         // WIRE: etcd derives IDs from the URLs as they are written, and writes none with a slash.
-        return text.endsWith("/") ? URI.create(text.substring(0, text.length() - 1)) : url;
+        return PeerUrls.withLowerCaseScheme(
+                text.endsWith("/") ? URI.create(text.substring(0, text.length() - 1)) : url);
     }
 
     /** Whether only this machine can reach the URL. False for a host name that has no address. */

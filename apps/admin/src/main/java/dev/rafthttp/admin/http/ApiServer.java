@@ -135,7 +135,7 @@ public final class ApiServer implements AutoCloseable {
         requests = new GracefulHandler(new ErrorGuard(errors, api));
         Visitors visitors = new Visitors(ClientQuota.limits(connections), System::nanoTime);
         RefusalLog.addTo(jetty, visitors);
-        jetty.setHandler(visitors.before(requests));
+        jetty.setHandler(visitors.before(request -> false, requests));
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);

@@ -48,6 +48,7 @@ public final class MetricsApi {
     public MetricsApi(PrometheusMetrics transports, List<? extends Collector> others) {
         registry.register(transports);
         others.forEach(registry::register);
+        registry.register(DroppedLogLines.metric());
         registry.register(Collectors.counter(
                 "rafthttp_refused_requests_total",
                 "Requests to the HTTP API that were refused, by the status of the response",

@@ -4,15 +4,20 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.admin.config.Version;
+import dev.rafthttp.runtime.LogText;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -24,6 +29,8 @@ import picocli.CommandLine.ParseResult;
  * errors are reported together.
  */
 public final class Commands {
+    private static final Logger LOG = LoggerFactory.getLogger(Commands.class);
+
     /** The end of each command's help. */
     private static final String FOOTER =
             "Each option is also an environment variable (of --config-file: RAFTHTTP_CONFIG_FILE) and a key of the file that"
@@ -58,8 +65,12 @@ public final class Commands {
             PrintStream err,
             Function<ValidationErrors, List<?>> commands) {
         ValidationErrors errors = new ValidationErrors();
-        return commandLine(args, environment, out, err, errors, commands.apply(errors))
-                .execute(args);
+        try {
+            return commandLine(args, environment, out, err, errors, commands.apply(errors))
+                    .execute(args);
+        } finally {
+            Logs.flush();
+        }
     }
 
     /**
@@ -95,6 +106,8 @@ public final class Commands {
                     return CommandLine.ExitCode.USAGE;
                 })
                 .setExecutionExceptionHandler((failure, command, ignored) -> {
+                    LOG.debug("the command failed", failure);
+                    Logs.flush();
                     if (failure instanceof ValidationException wrong) {
                         wrong.errors().forEach(line -> err.println(name(command.getCommandSpec()) + ": " + line));
                         return CommandLine.ExitCode.USAGE;
@@ -103,7 +116,8 @@ public final class Commands {
                         err.println(name(command.getCommandSpec()) + ": " + cannot.getMessage());
                         return cannot.exitStatus();
                     }
-                    throw failure;
+                    err.println(name(command.getCommandSpec()) + ": " + reasons(failure));
+                    return CommandLine.ExitCode.SOFTWARE;
                 })
                 .setExecutionStrategy(parsed -> {
                     Integer help = CommandLine.executeHelpRequest(parsed);
@@ -116,6 +130,16 @@ public final class Commands {
                     settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
                     return new CommandLine.RunLast().execute(parsed);
                 });
+    }
+
+    /** A failure that nobody has foreseen, with its causes on one line. The log has its stack trace at the level debug. */
+    private static String reasons(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .map(each -> each.getMessage() == null
+                        ? each.getClass().getSimpleName()
+                        : LogText.oneLine(each.getMessage()))
+                .distinct()
+                .collect(Collectors.joining(": "));
     }
 
     /** The command that the arguments name, or else all. To read the options of the others would delay each start. */

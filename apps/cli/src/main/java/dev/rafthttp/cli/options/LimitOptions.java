@@ -106,10 +106,9 @@ public class LimitOptions {
 
     @Option(
             names = MAX_REQUEST_RATE,
-            paramLabel = "NUMBER",
+            paramLabel = "N",
             description =
-                    "the most requests per second of one peer, and of the unauthenticated clients at one address; further ones"
-                            + " have to wait; 0 for no limit (default 100)")
+                    "the most requests per second that no member would send, from one address; further ones wait. 0: no limit (default 100)")
     public @Nullable String requestRate;
 
     @Option(

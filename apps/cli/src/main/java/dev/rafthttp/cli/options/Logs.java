@@ -8,14 +8,17 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.util.DefaultJoranConfigurator;
-import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.metrics.DroppedLogLines;
 import dev.rafthttp.runtime.LogLimiter;
 import dev.rafthttp.runtime.LogText;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,6 +38,21 @@ public record Logs(boolean json, String level) {
     private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20}"
             + " %replace(%msg){'[" + LogText.CONTROLS + "]+', ' '}%n"
             + "%replace(%ex){'[" + LogText.CONTROLS + "&&[^\\n\\t]]', ' '}";
+
+    /** A reader of standard error that works takes the whole queue in far less. */
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final LogWriter STDERR = LogWriter.start(Logs::write, DroppedLogLines::increment);
+
+    private static void write(byte[] line) {
+        System.err.write(line, 0, line.length);
+        System.err.flush();
+    }
+
+    /** Waits for at most two seconds until all lines so far are written. Call before the process ends. */
+    public static void flush() {
+        STDERR.flush(FLUSH_TIMEOUT);
+    }
 
     /**
      * Sets up the log of the process.
@@ -59,12 +77,10 @@ public record Logs(boolean json, String level) {
     private void apply(LoggerContext context, LogNames names, List<String> silent, List<String> others) {
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.detachAndStopAllAppenders();
-        Encoder<ILoggingEvent> encoder = encoder(context);
-        ConsoleAppender<ILoggingEvent> stderr = new NamingAppender(names);
+        Appender<ILoggingEvent> stderr = new NamingAppender(names, encoder(context));
         stderr.setContext(context);
         stderr.setName("stderr");
-        stderr.setTarget("System.err");
-        stderr.setEncoder(encoder);
+
         stderr.addFilter(new JettyWarnings(System::nanoTime));
         stderr.start();
         root.addAppender(stderr);
@@ -127,16 +143,18 @@ public record Logs(boolean json, String level) {
     }
 
     /** Adds the names of members to the lines that it writes. */
-    private static final class NamingAppender extends ConsoleAppender<ILoggingEvent> {
+    private static final class NamingAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         private final LogNames names;
+        private final Encoder<ILoggingEvent> encoder;
 
-        NamingAppender(LogNames names) {
+        NamingAppender(LogNames names, Encoder<ILoggingEvent> encoder) {
             this.names = names;
+            this.encoder = encoder;
         }
 
         @Override
         protected void append(ILoggingEvent line) {
-            super.append(named(line, names));
+            STDERR.add(encoder.encode(named(line, names)));
         }
     }
 

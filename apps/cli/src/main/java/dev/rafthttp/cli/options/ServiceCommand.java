@@ -46,6 +46,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
         Supplier<Service> checked = check(errors, names);
         logs.apply(names);
         Service service = checked.get();
+        Shutdown.allow(service.grace());
         try (service) {
             service.start();
             stop.await();

@@ -9,6 +9,7 @@ import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.tap.AccessOptions;
 import dev.rafthttp.cli.tap.TapSource;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.member.PeerUrls;
 import dev.rafthttp.runtime.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.tls.TrustedCa;
@@ -120,7 +121,7 @@ public final class ReplayCommand implements Callable<Integer> {
     }
 
     private static URI node(String text) {
-        URI url = URI.create(text);
+        URI url = PeerUrls.withLowerCaseScheme(URI.create(text));
         HttpUrl.parsePeer(root(url).toString());
         return url;
     }

@@ -18,6 +18,9 @@ import java.util.Optional;
 final class ReplayTarget {
     private static final String MESSAGES = "/v1/messages";
 
+    /** The status of a sidecar with 256 peers is a tenth of this. */
+    private static final int MAX_STATUS_BYTES = 4 << 20;
+
     private final SidecarHttp http;
     private final String path;
     private final MemberId member;
@@ -33,7 +36,7 @@ final class ReplayTarget {
     /** Asks a sidecar which member it belongs to. */
     static ReplayTarget sidecar(SidecarHttp http) throws IOException, InterruptedException {
         try (InputStream status = http.get("/v1/status", Map.of())) {
-            String json = new String(status.readAllBytes(), StandardCharsets.UTF_8);
+            String json = new String(status.readNBytes(MAX_STATUS_BYTES), StandardCharsets.UTF_8);
             String member = Optional.ofNullable(object(json).get("member"))
                     .orElseThrow(() -> new IOException("its status names no member: expected a sidecar"))
                     .getAsString();

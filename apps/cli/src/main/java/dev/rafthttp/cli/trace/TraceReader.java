@@ -46,7 +46,8 @@ public final class TraceReader {
      */
     public static void read(InputStream trace, Sink sink) throws IOException {
         TraceText text = new TraceText(trace);
-        BufferedReader lines = new BufferedReader(new InputStreamReader(text, StandardCharsets.UTF_8));
+        BufferedReader lines = new BufferedReader(new InputStreamReader(
+                new BoundedLines(text, Runtime.getRuntime().maxMemory() / 2), StandardCharsets.UTF_8));
         boolean isLastCut = false;
         String line = lines.readLine();
         for (long number = 1; line != null; number++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,8 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a writer has written, a reader reads. */
 class TraceFileTest {
@@ -225,5 +228,20 @@ class TraceFileTest {
                 .hasMessageStartingWith("line 2 is not one of a trace");
         assertThatThrownBy(() -> read("{}\n")).hasMessageContaining("line 1 has neither");
         assertThatThrownBy(() -> read(line(1).replace("MsgApp", "MsgNone"))).hasMessageContaining("line 1: ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(chars = {'x', ','})
+    void shouldRefuseALineThatNeverEnds(char filling) {
+        InputStream endless = new InputStream() {
+            @Override
+            public int read() {
+                return filling;
+            }
+        };
+
+        assertThatThrownBy(() -> TraceReader.read(endless, new Read()))
+                .isInstanceOf(IOException.class)
+                .hasMessageStartingWith("line 1 would take more than");
     }
 }

@@ -1,0 +1,67 @@
+package dev.rafthttp.system.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.cli.options.Shutdown;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Jvm;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** An executable whose log is not read, or that cannot stop in order. */
+class StalledProcessIT extends SidecarFixture {
+    private Command sidecar() {
+        return Jvm.rafthttp(List.of(
+                "sidecar",
+                "--member-id=a",
+                "--cluster-id=cafe",
+                "--peer=a=" + peerA,
+                "--peer=b=" + peerB,
+                "--listen-node=" + nodeA,
+                "--snapshot-dir=" + folder.resolve("snapshots"),
+                "--state-dir=" + folder.resolve("state"),
+                "--shutdown-grace=100ms",
+                // Jetty then logs from every thread, and fills the pipe at once.
+                "--log-level=trace"));
+    }
+
+    @Test
+    void shouldCarryMessagesAndStopWhenNobodyReadsStandardError() throws Exception {
+        b(Optional.empty());
+        ChildProcess sidecar = sidecar().startPiped();
+        running.add(sidecar);
+        sidecar.awaitHealthy(nodeA);
+        awaitStreams();
+
+        await().atMost(PATIENCE)
+                .until(() -> !get(nodeA.resolve("/metrics")).body().contains("rafthttp_log_dropped_lines_total 0.0"));
+        postUntilReceived(frames(1, 1));
+
+        // Process.destroy would close the pipes, and so free the writer.
+        sidecar.process().toHandle().destroy();
+        assertThat(sidecar.awaitExit(PATIENCE)).isZero();
+    }
+
+    @Test
+    void shouldEndAtTheDeadlineWhenTheCommandDoesNotStop() {
+        ChildProcess stuck = Jvm.main(List.of(), NeverStops.class, List.of()).start(folder.resolve("log"));
+        running.add(stuck);
+        await().atMost(PATIENCE).until(() -> stuck.output().contains("running"));
+
+        assertThat(stuck.terminate()).isOne();
+    }
+
+    static final class NeverStops {
+        public static void main(String[] args) {
+            CompletableFuture<Integer> status = new CompletableFuture<>();
+            Shutdown.onSignal(() -> {}, status);
+            System.out.println("running");
+            status.join();
+        }
+    }
+}
