@@ -306,6 +306,34 @@ paths:
         "500":
           $ref: "#/components/responses/Error"
   /v1/snapshots:
+    get:
+      operationId: listSnapshots
+      summary: List the snapshot data that is stored, by term and then by index.
+      responses:
+        "200":
+          description: The data that came from peers, and that the node has not deleted.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/StoredSnapshots"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "405":
+          $ref: "#/components/responses/NotAllowed"
+    head:
+      operationId: headSnapshots
+      summary: The response of GET, without the body.
+      responses:
+        "200":
+          $ref: "#/components/responses/NoBody"
+        "401":
+          $ref: "#/components/responses/NoBody"
+        "403":
+          $ref: "#/components/responses/NoBody"
+        "405":
+          $ref: "#/components/responses/NoBody"
     post:
       operationId: sendSnapshot
       summary: Send a snapshot with its data to a peer.
@@ -809,7 +837,7 @@ paths:
   /healthz:
     get:
       operationId: health
-      summary: Whether the sidecar is alive.
+      summary: Whether the sidecar is alive, and no thread of its transport is stuck.
       security: []
       responses:
         "200":
@@ -818,6 +846,8 @@ paths:
           $ref: "#/components/responses/Forbidden"
         "405":
           $ref: "#/components/responses/NotAllowed"
+        "503":
+          $ref: "#/components/responses/Error"
     head:
       operationId: headHealth
       summary: The response of GET, without the body.
@@ -828,6 +858,8 @@ paths:
         "403":
           $ref: "#/components/responses/NoBody"
         "405":
+          $ref: "#/components/responses/NoBody"
+        "503":
           $ref: "#/components/responses/NoBody"
   /readyz:
     get:
@@ -1287,6 +1319,31 @@ components:
       type: string
       pattern: "^[0-9a-f]{16}$"
       examples: [19cba4b6f0e52c1d]
+    StoredSnapshots:
+      type: object
+      required: [snapshots]
+      additionalProperties: false
+      properties:
+        snapshots:
+          type: array
+          items:
+            type: object
+            required: [id, term, index, bytes, stored]
+            additionalProperties: false
+            properties:
+              id:
+                description: "`TERM-INDEX`, as in the path of the data."
+                type: string
+              term:
+                description: Unsigned and decimal, as in a message.
+                type: string
+              index:
+                description: Unsigned and decimal, as in a message.
+                type: string
+              bytes:
+                $ref: "#/components/schemas/Count"
+              stored:
+                $ref: "#/components/schemas/Time"
     Time:
       type: string
       format: date-time
@@ -1661,7 +1718,7 @@ components:
           type: string
         node:
           type: object
-          required: [attached, waitingMessages, waitingBytes, backpressured, taken, inDoubt, dropped]
+          required: [attached, waitingMessages, waitingBytes, backpressured, taken, inDoubt, rejected, dropped]
           additionalProperties: false
           properties:
             attached:
@@ -1676,6 +1733,10 @@ components:
               $ref: "#/components/schemas/Count"
             inDoubt:
               $ref: "#/components/schemas/Count"
+            rejected:
+              description: Messages that were dropped, because the callback refused each of them alone.
+              allOf:
+                - $ref: "#/components/schemas/Count"
             dropped:
               description: The node's messages that break a rule, or whose peer is not known, by reason.
               type: object
