@@ -388,7 +388,8 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(huge.get("error").getAsString())
                 .contains("72057594037927936")
                 .contains("above the limit of " + HeapLimits.OF_JVM.messageBytes());
-        assertThat(get(url).statusCode()).isEqualTo(405);
+        assertThat(ask("PUT", url, "application/octet-stream", new byte[0]).statusCode())
+                .isEqualTo(405);
         assertThat(get(url.resolve("/v1/snapshots/../../secret")).statusCode()).isEqualTo(404);
         assertThat(get(url.resolve("/v1/snapshots/x-y")).statusCode()).isEqualTo(400);
         assertThat(get(url.resolve("/v1/snapshots/1-99999999999999999999")).statusCode())

@@ -174,6 +174,12 @@ public final class Command {
         return new ChildProcess(launch(), toString(), errors);
     }
 
+    /** Starts the program with both outputs going to one pipe, which blocks when it is full. */
+    public ChildProcess startUnread() {
+        builder.redirectErrorStream(true).redirectOutput(Redirect.PIPE);
+        return new ChildProcess(launch(), toString(), null);
+    }
+
     /** Starts the program with the outputs of this JVM. For command-line rigs; in a test, Maven needs standard output. */
     public ChildProcess startInherited() {
         builder.redirectErrorStream(false).redirectOutput(Redirect.INHERIT).redirectError(Redirect.INHERIT);

@@ -84,9 +84,8 @@ class RelayLargeSnapshotIT {
     private static String send(Socket socket) throws IOException {
         try (socket) {
             OutputStream out = socket.getOutputStream();
-            out.write(
-                    ascii(
-                            "POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Server-From: b\r\nTransfer-Encoding: chunked\r\n\r\n"));
+            out.write(ascii("POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
+                    + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nTransfer-Encoding: chunked\r\n\r\n"));
             byte[] head = Relays.snapshotHeader();
             out.write(ascii(Integer.toHexString(head.length) + "\r\n"));
             out.write(head);

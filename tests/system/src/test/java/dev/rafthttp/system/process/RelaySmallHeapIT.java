@@ -106,8 +106,10 @@ class RelaySmallHeapIT {
         sockets.add(socket);
         socket.setSoTimeout((int) PATIENCE.toMillis());
         OutputStream out = socket.getOutputStream();
-        out.write(("POST " + path + " HTTP/1.1\r\nHost: a\r\nX-Server-From: b\r\nContent-Length: " + announced
-                        + "\r\n\r\n")
+        out.write(("POST " + path
+                        + " HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
+                        + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nContent-Length: "
+                        + announced + "\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII));
         try {
             out.write(first);

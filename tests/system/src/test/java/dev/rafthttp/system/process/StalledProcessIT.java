@@ -25,7 +25,7 @@ class StalledProcessIT extends SidecarFixture {
                 "--listen-node=" + nodeA,
                 "--snapshot-dir=" + folder.resolve("snapshots"),
                 "--state-dir=" + folder.resolve("state"),
-                "--shutdown-grace=100ms",
+                "--shutdown-grace=30s",
                 // Jetty then logs from every thread, and fills the pipe at once.
                 "--log-level=trace"));
     }
@@ -33,7 +33,7 @@ class StalledProcessIT extends SidecarFixture {
     @Test
     void shouldCarryMessagesAndStopWhenNobodyReadsStandardError() throws Exception {
         b(Optional.empty());
-        ChildProcess sidecar = sidecar().startPiped();
+        ChildProcess sidecar = sidecar().startUnread();
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
         awaitStreams();
