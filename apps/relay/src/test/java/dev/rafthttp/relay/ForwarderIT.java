@@ -115,13 +115,13 @@ class ForwarderIT {
                 unused.send("GET /version HTTP/1.1\nHost: a\n\n");
                 try (RawConnection fast = origin.accept()) {
                     fast.head();
-                    fast.send("HTTP/1.1 204 No Content\n\n");
+                    fast.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                     assertThat(unused.head()).startsWith("HTTP/1.1 204");
                 }
 
                 assertThat(unused.isHungUpOn()).isTrue();
 
-                slow.send("HTTP/1.1 204 No Content\n\n");
+                slow.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                 assertThat(waiting.head()).startsWith("HTTP/1.1 204");
             }
         }

@@ -156,7 +156,7 @@ class GoldenRelayTest {
             try (RawConnection next = target.accept()) {
                 assertThat(next.head()).startsWith("POST " + path + " ");
                 assertThat(next.bytes(body.length)).isEqualTo(body);
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                 assertThat(client.head()).startsWith("HTTP/1.1 204 ");
             }
         }

@@ -109,7 +109,7 @@ class PostTest extends RelayFixture {
                         .doesNotContain("transfer-encoding")
                         .doesNotContain("expect");
                 assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }
@@ -206,7 +206,7 @@ class PostTest extends RelayFixture {
             try (RawConnection next = origin.accept()) {
                 next.head();
                 assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }
@@ -231,7 +231,7 @@ class PostTest extends RelayFixture {
                 assertThat(next.bytes(MESSAGE.length))
                         .as("the first message that is handed on")
                         .isEqualTo(MESSAGE);
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }
@@ -250,7 +250,7 @@ class PostTest extends RelayFixture {
             try (RawConnection next = origin.accept()) {
                 next.head();
                 assertThat(next.bytes(proposal.length)).isEqualTo(proposal);
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }
@@ -283,7 +283,7 @@ class PostTest extends RelayFixture {
                 within.send(head("Content-Length: " + MESSAGE.length)).send(MESSAGE);
                 try (RawConnection next = origin.accept()) {
                     next.head();
-                    next.send("HTTP/1.1 204 No Content\n\n");
+                    next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                 }
                 assertThat(within.head()).startsWith("HTTP/1.1 204 ");
             }
@@ -445,6 +445,24 @@ class PostTest extends RelayFixture {
                         .contains("X-Server-Version: 3.8.0\n", "X-Min-Cluster-Version: 3.0.0\n")
                         .doesNotContain("v3.");
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"200 OK", "204 No Content", "204 No Content\nX-Etcd-Cluster-ID: beef"})
+    void shouldRespond502AndCountALossWhenAnotherServerTakesTheMessage(String response) {
+        assertThat(responseTo(response, "")).startsWith("HTTP/1.1 502 ");
+
+        awaitCounts(1, 0, Map.of("refused", 1L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Content-Length: 0", "Accept: */*"})
+    void shouldRespond400WhenASnapshotHasNoBody(String header) {
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send(head(header).replace("/raft", "/raft/snapshot"));
+
+            assertThat(client.head()).startsWith("HTTP/1.1 400 ");
         }
     }
 }

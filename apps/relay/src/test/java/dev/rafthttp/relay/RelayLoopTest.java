@@ -60,10 +60,8 @@ class RelayLoopTest {
     @Test
     void shouldAnswerThatThereIsALoopWhenARequestComesBack() {
         assertLoop("GET /version HTTP/1.1\nHost: a\n\n", new byte[0]);
-        assertLoop(
-                "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.OF_CLUSTER
-                        + "Content-Length: 0\n\n",
-                new byte[0]);
+        byte[] snapshot = Relays.snapshotHeader();
+        assertLoop(Relays.headOfB("POST /raft/snapshot", snapshot.length), snapshot);
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgApp)
                 .setFrom(Relays.B.value())

@@ -29,6 +29,7 @@ class RelayOddHeadersIT {
     void start() throws IOException {
         member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         member.createContext("/", exchange -> {
+            exchange.getResponseHeaders().set("X-Etcd-Cluster-ID", "cafe");
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
         });

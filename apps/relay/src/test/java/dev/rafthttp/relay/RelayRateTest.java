@@ -114,7 +114,7 @@ class RelayRateTest {
             }
 
             assertThat(forwarded.get(0).isHungUpOn()).isTrue();
-            forwarded.get(FEW.strangers()).send("HTTP/1.1 204 No Content\n\n");
+            forwarded.get(FEW.strangers()).send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(clients.get(FEW.strangers()).head()).startsWith("HTTP/1.1 204 ");
         } finally {
             clients.forEach(RawConnection::close);

@@ -191,6 +191,7 @@ class RelayTlsTest {
 
             assertThat(response.statusCode()).isEqualTo(412);
             assertThat(response.body()).isEqualTo("certificate of another member\n");
+            assertThat(response.headers().firstValue("X-Etcd-Cluster-ID")).contains("cafe");
         }
         assertThat(inboxOfB.processed()).isEmpty();
         assertThat(impersonatedAtB()).isEqualTo(2);

@@ -56,7 +56,7 @@ class SnapshotTest extends RelayFixture {
                 chunk(client, new byte[] {1}).send("0\n\n");
                 next.head();
                 next.chunks();
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }
@@ -78,7 +78,7 @@ class SnapshotTest extends RelayFixture {
                 chunk(client, new byte[] {1, 2, 3}).send("0\n\n");
                 byte[] body = next.chunks();
                 assertThat(body).hasSize(head.length + 3).startsWith(head).endsWith(1, 2, 3);
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }
@@ -230,7 +230,7 @@ class SnapshotTest extends RelayFixture {
                 assertThat(client.head()).startsWith("HTTP/1.1 100 ");
                 chunk(client, snapshotHeader()).send("0\n\n");
                 assertThat(next.chunks()).isEqualTo(snapshotHeader());
-                next.send("HTTP/1.1 204 No Content\n\n");
+                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
             assertThat(client.head()).startsWith("HTTP/1.1 204 ");
         }

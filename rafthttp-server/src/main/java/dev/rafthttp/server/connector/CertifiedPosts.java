@@ -2,6 +2,7 @@ package dev.rafthttp.server.connector;
 
 import dev.rafthttp.Protocol;
 import dev.rafthttp.jetty.RestOfBody;
+import dev.rafthttp.member.ClusterId;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.peer.Refusal;
 import dev.rafthttp.runtime.LogLimiter;
@@ -33,6 +34,7 @@ public final class CertifiedPosts extends Handler.Wrapper {
     private static final String CHECK = CertifiedPosts.class.getName() + ".check";
 
     private final LogLimiter refusals = new LogLimiter(System::nanoTime);
+    private final ClusterId cluster;
     private final MemberBinding binding;
     private final Function<MemberId, List<URI>> urls;
     private final Consumer<MemberId> impersonated;
@@ -43,8 +45,13 @@ public final class CertifiedPosts extends Handler.Wrapper {
      * @param impersonated called with the member in whose name a post came without its certificate
      */
     public CertifiedPosts(
-            MemberBinding binding, Function<MemberId, List<URI>> urls, Consumer<MemberId> impersonated, Handler next) {
+            ClusterId cluster,
+            MemberBinding binding,
+            Function<MemberId, List<URI>> urls,
+            Consumer<MemberId> impersonated,
+            Handler next) {
         super(next);
+        this.cluster = cluster;
         this.binding = binding;
         this.urls = urls;
         this.impersonated = impersonated;
@@ -80,6 +87,7 @@ public final class CertifiedPosts extends Handler.Wrapper {
                     suppressed);
         }
         response.setStatus(Refusal.CERTIFICATE_MISMATCH.status());
+        response.getHeaders().put(Protocol.CLUSTER_ID, cluster.toString());
         Callback rest = RestOfBody.lingering(
                 request.getHeaders(),
                 response.getHeaders(),

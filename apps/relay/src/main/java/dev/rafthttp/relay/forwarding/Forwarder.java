@@ -324,7 +324,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     }
 
     /**
-     * Passes a response to a post on, unless it is a 403 or 410 by which no member says that the sender has been removed.
+     * Passes a response to a post on, unless it claims a success or the sender's removal, and no member has sent it.
      *
      * <p>WIRE: etcd takes any 403 on a post for its removal, and stops for good. A proxy's 403 has other reasons, and
      * becomes a 502 with the proxy's words.
@@ -335,7 +335,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         private final RelayedRequest request;
         private final Response response;
-        private final ByteString.Output forbidden = ByteString.newOutput(MAX_BYTES);
+        private final ByteString.Output heldBack = ByteString.newOutput(MAX_BYTES);
 
         ResponseToPost(
                 RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
@@ -350,26 +350,32 @@ public final class Forwarder extends ProxyHandler.Reverse {
             super.onBegin(upstream);
         }
 
+        private boolean isHeldBack(org.eclipse.jetty.client.Response upstream) {
+            return Refusal.mayMeanRemoval(upstream.getStatus())
+                    || (HttpStatus.isSuccess(upstream.getStatus())
+                            && !Refusal.isFromMember(posts.cluster(), upstream.getHeaders()::get));
+        }
+
         @Override
         void write(org.eclipse.jetty.client.Response upstream, Content.Chunk chunk, Runnable demander) {
-            if (!Refusal.mayMeanRemoval(upstream.getStatus())) {
+            if (!isHeldBack(upstream)) {
                 super.write(upstream, chunk, demander);
                 return;
             }
             ByteBuffer piece = chunk.getByteBuffer().slice();
-            byte[] some = new byte[Math.min(piece.remaining(), MAX_BYTES - forbidden.size())];
+            byte[] some = new byte[Math.min(piece.remaining(), MAX_BYTES - heldBack.size())];
             piece.get(some);
-            forbidden.write(some, 0, some.length);
+            heldBack.write(some, 0, some.length);
             demander.run();
         }
 
         @Override
         void writeEnd(org.eclipse.jetty.client.Response upstream) {
-            if (!Refusal.mayMeanRemoval(upstream.getStatus())) {
+            if (!isHeldBack(upstream)) {
                 super.writeEnd(upstream);
                 return;
             }
-            ByteString body = forbidden.toByteString();
+            ByteString body = heldBack.toByteString();
             String words = body.toStringUtf8().strip();
             if (Refusal.meaning(
                             Refusal.Asked.POST,
@@ -398,7 +404,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             org.eclipse.jetty.client.Response upstream,
             Response response,
             Callback callback) {
-        posts.answered(request, upstream.getStatus());
+        posts.answered(request, response.getStatus());
         super.onProxyToClientResponseComplete(request, onward, upstream, response, callback);
     }
 
@@ -410,7 +416,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             Response response,
             Callback callback,
             Throwable failure) {
-        posts.answered(request, upstream.getStatus());
+        posts.answered(request, response.getStatus());
         ((RelayedRequest) request).abandon();
         super.onProxyToClientResponseFailure(request, onward, upstream, response, callback, failure);
     }

@@ -30,7 +30,8 @@ final class RequestRules {
             case MESSAGE, SNAPSHOT ->
                 checkUnambiguous(headers)
                         .or(() -> cluster.failureOf(headers::get)
-                                .map(failure -> new Refused(failure.refusal(), failure.why())));
+                                .map(failure -> new Refused(failure.refusal(), failure.why())))
+                        .or(() -> route.kind() == Route.Kind.SNAPSHOT ? checkHasBody(request) : Optional.empty());
             case PEER_API -> checkLength(request);
             case STREAM, EXTRA, REFUSED -> route.refused();
         };
@@ -45,6 +46,13 @@ final class RequestRules {
             }
         }
         return Optional.empty();
+    }
+
+    /** A snapshot's message is checked while its body is read, and a request without a body is not read. */
+    private static Optional<Refused> checkHasBody(Request request) {
+        return request.getLength() > 0 || request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING)
+                ? Optional.empty()
+                : Optional.of(new Refused(Refusal.SNAPSHOT_NO_MESSAGE, "there is no body"));
     }
 
     private static Optional<Refused> checkLength(Request request) {

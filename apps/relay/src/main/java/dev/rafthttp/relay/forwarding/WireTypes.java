@@ -20,11 +20,14 @@ import org.jspecify.annotations.Nullable;
  * <p>WIRE: up to 3.6, etcd cannot decode such a field, and on a msgapp stream that ends its process.
  */
 public final class WireTypes {
+    private static final int NO_FIELD = 0;
+    private static final int LONGEST_VARINT = 10;
+
     private WireTypes() {}
 
     /**
-     * Whether the bytes of a message that Java has parsed have a tag or a length of more than 32 bits. Java discards the higher
-     * bits and Go does not, so the two would see different fields. It matters where the bytes themselves are passed on.
+     * Whether the bytes of a message that Java has parsed have a number that Go reads differently, such as a tag
+     * or a length of more than 32 bits, whose higher bits Java discards. It matters where the bytes themselves are passed on.
      */
     static boolean areAmbiguous(ByteString message) {
         try {
@@ -57,10 +60,25 @@ public final class WireTypes {
                         return true;
                     }
                 }
+                case WireFormat.WIRETYPE_VARINT -> {
+                    if (isAmbiguousNumber(in)) {
+                        return true;
+                    }
+                }
                 default -> in.skipField(tag);
             }
         }
         return false;
+    }
+
+    /** protobuf-java 3.25 sets the highest bit of every number of ten bytes, and Go takes it from the tenth. */
+    private static boolean isAmbiguousNumber(CodedInputStream in) throws IOException {
+        for (int i = 1; i < LONGEST_VARINT; i++) {
+            if (in.readRawByte() >= 0) {
+                return false;
+            }
+        }
+        return in.readRawByte() != 1;
     }
 
     private static boolean isAmbiguousPart(CodedInputStream in, @Nullable FieldDescriptor field) throws IOException {
@@ -80,12 +98,19 @@ public final class WireTypes {
 
     /** Whether a message, or any of its parts, has a field of the wrong wire type. Allocates nothing without unknown fields. */
     public static boolean areWrong(Message message) {
-        boolean wrong = hasWrongField(message) || (message.hasSnapshot() && areWrong(message.getSnapshot()));
+        // WIRE: raft-rs has a number in field 14 of its votes, where raftpb has messages. etcd survives it outside of a
+        // MsgApp.
+        return areWrong(message, message.getType() == MessageType.MsgApp ? NO_FIELD : Message.RESPONSES_FIELD_NUMBER);
+    }
+
+    private static boolean areWrong(Message message, int exceptField) {
+        boolean wrong =
+                hasWrongField(message, exceptField) || (message.hasSnapshot() && areWrong(message.getSnapshot()));
         for (int i = 0; i < message.getEntriesCount() && !wrong; i++) {
             wrong = hasWrongField(message.getEntries(i));
         }
         for (int i = 0; i < message.getResponsesCount() && !wrong; i++) {
-            wrong = areWrong(message.getResponses(i));
+            wrong = areWrong(message.getResponses(i), NO_FIELD);
         }
         return wrong;
     }
@@ -97,19 +122,16 @@ public final class WireTypes {
     }
 
     private static boolean hasWrongField(MessageOrBuilder part) {
+        return hasWrongField(part, NO_FIELD);
+    }
+
+    private static boolean hasWrongField(MessageOrBuilder part, int exceptField) {
         UnknownFieldSet unknown = part.getUnknownFields();
         return !unknown.equals(UnknownFieldSet.getDefaultInstance())
                 && part.getDescriptorForType().getFields().stream()
                         .anyMatch(known -> unknown.hasField(known.getNumber())
-                                && !isPriority(part, known)
+                                && known.getNumber() != exceptField
                                 && (hasValue(part, known) || !isNewValue(known, unknown.getField(known.getNumber()))));
-    }
-
-    /** WIRE: raft-rs has a number in field 14 of its votes, where raftpb has messages. etcd survives it outside of MsgApp. */
-    private static boolean isPriority(MessageOrBuilder part, FieldDescriptor known) {
-        return part instanceof Message message
-                && known.getNumber() == Message.RESPONSES_FIELD_NUMBER
-                && message.getType() != MessageType.MsgApp;
     }
 
     /** Of a known and an unknown value of one enum, Java takes the known one, and Go the last. */

@@ -155,7 +155,8 @@ public final class MemberProxy implements AutoCloseable {
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
                 .filter(binding -> !binding.templates().isEmpty())
-                .<Handler>map(binding -> new CertifiedPosts(binding, this::urlsOf, this::impersonated, posts))
+                .<Handler>map(binding ->
+                        new CertifiedPosts(topology.cluster(), binding, this::urlsOf, this::impersonated, posts))
                 .orElse(posts);
     }
 

@@ -24,6 +24,7 @@ class WireTypesTest {
         "08630803, true, a new type and then a known one",
         "08037001, true, a number for the responses of a MsgApp",
         "08057001, false, the priority in a vote of raft-rs",
+        "0803720408057001, true, the same vote within a MsgApp",
         "0863, false, a new type",
         "08032007, false, nothing unknown",
         "3a020863, false, an entry of a new type",
@@ -54,5 +55,11 @@ class WireTypesTest {
                 .as("Java finds nothing wrong")
                 .isFalse();
         assertThat(WireTypes.areAmbiguous(bytes)).as(what).isEqualTo(ambiguous);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"188b808080808080808000, true", "188b808080808080808001, false", "180b, false"})
+    void shouldFindANumberWhoseTenthByteIsReadDifferently(String hex, boolean isAmbiguous) {
+        assertThat(WireTypes.areAmbiguous(ByteString.fromHex(hex))).isEqualTo(isAmbiguous);
     }
 }

@@ -125,7 +125,7 @@ public final class SimulatedMember implements AutoCloseable {
             connection.write("HTTP/1.1 100 Continue\r\n\r\n");
         }
         posted(path, connection.body(request));
-        connection.write("HTTP/1.1 204 No Content\r\n\r\n");
+        connection.write("HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: " + cluster + "\r\n\r\n");
         return true;
     }
 

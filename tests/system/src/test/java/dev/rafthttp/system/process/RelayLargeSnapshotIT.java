@@ -38,6 +38,7 @@ class RelayLargeSnapshotIT {
         HttpServer member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         member.createContext("/raft/snapshot", exchange -> {
             received.set(exchange.getRequestBody().transferTo(OutputStream.nullOutputStream()));
+            exchange.getResponseHeaders().set("X-Etcd-Cluster-ID", "cafe");
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
         });

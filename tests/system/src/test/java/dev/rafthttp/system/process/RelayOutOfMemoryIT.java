@@ -38,6 +38,7 @@ class RelayOutOfMemoryIT {
         member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         member.createContext("/", exchange -> {
             exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+            exchange.getResponseHeaders().set("X-Etcd-Cluster-ID", "cafe");
             exchange.sendResponseHeaders(200, 0);
             exchange.getResponseBody().write(new byte[1 << 10]);
             exchange.close();

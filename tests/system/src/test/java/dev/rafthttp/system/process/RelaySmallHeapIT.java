@@ -61,6 +61,7 @@ class RelaySmallHeapIT {
         member.setExecutor(threads);
         member.createContext("/", exchange -> {
             exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+            exchange.getResponseHeaders().set("X-Etcd-Cluster-ID", "cafe");
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
         });
