@@ -13,13 +13,18 @@ import org.jspecify.annotations.Nullable;
  * for messages that are being decoded or that Raft has not taken yet. Thread-safe; charges take no lock.
  *
  * <p>The first {@link #FREE_BYTES} of each stream or request are not charged. Heartbeats and small messages therefore
- * do not touch the budget, and are never refused for lack of room.
+ * do not touch the budget, and are never refused for lack of room. Requests that anybody can send have fewer free bytes,
+ * because there may be thousands of them.
  */
 public final class MemoryBudget {
     /** The bytes that a stream or request may take without a charge, and the unit in which more is taken. */
     public static final int FREE_BYTES = 64 << 10;
 
+    /** The same for a request whose sender is not proved: enough for a heartbeat, a vote, or the renewal of a lease. */
+    static final int FREE_BYTES_OF_ANYBODY = 4 << 10;
+
     private final String what;
+    private final int freeBytes;
     private final @Nullable MemoryBudget whole;
     private final long maxBytes;
     private final AtomicLong bytes = new AtomicLong();
@@ -29,11 +34,12 @@ public final class MemoryBudget {
 
     /** @param maxBytes the most that may be taken, not counting the free bytes of each stream or request */
     public MemoryBudget(long maxBytes) {
-        this("all that is being received", null, maxBytes);
+        this("all that is being received", null, maxBytes, FREE_BYTES);
         DecodedSize.prepare();
     }
 
-    private MemoryBudget(String what, @Nullable MemoryBudget whole, long maxBytes) {
+    private MemoryBudget(String what, @Nullable MemoryBudget whole, long maxBytes, int freeBytes) {
+        this.freeBytes = freeBytes;
         this.what = what;
         this.whole = whole;
         this.maxBytes = maxBytes;
@@ -51,7 +57,11 @@ public final class MemoryBudget {
      * @param whose who it is for, in the words of an error, such as {@code from peer 8e9e05c52164694d}
      */
     public MemoryBudget share(String whose) {
-        return new MemoryBudget(what + " " + whose, this, maxBytes / 2);
+        return share(whose, FREE_BYTES);
+    }
+
+    private MemoryBudget share(String whose, int free) {
+        return new MemoryBudget(what + " " + whose, this, maxBytes / 2, free);
     }
 
     /**
@@ -62,7 +72,9 @@ public final class MemoryBudget {
      */
     public synchronized MemoryBudget shareOf(Optional<MemberId> peer) {
         return senders.computeIfAbsent(
-                peer, any -> share(peer.map(id -> "from peer " + id).orElse("by posts")));
+                peer,
+                any -> peer.map(id -> share("from peer " + id))
+                        .orElseGet(() -> share("by posts", FREE_BYTES_OF_ANYBODY)));
     }
 
     /** Opens the account of one stream or request. */
@@ -122,7 +134,7 @@ public final class MemoryBudget {
         private volatile boolean closed;
 
         // How much may be used without taking more. Belongs to the thread that takes.
-        private long covered = FREE_BYTES;
+        private long covered = freeBytes;
 
         private Charge() {}
 
@@ -160,8 +172,8 @@ public final class MemoryBudget {
 
         /** Gives back everything that was taken. */
         public void release() {
-            if (covered > FREE_BYTES) {
-                covered = FREE_BYTES;
+            if (covered > freeBytes) {
+                covered = freeBytes;
                 clear();
             }
         }

@@ -12,6 +12,7 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
@@ -83,7 +84,7 @@ class MemoryBudgetTest {
         assertThatThrownBy(() ->
                         budget.shareOf(Optional.of(new MemberId(2))).open().cover(2L * FREE))
                 .hasMessageContaining("from peer 2 has 327680 of at most 327680");
-        budget.shareOf(Optional.empty()).open().cover(6L * FREE);
+        budget.shareOf(Optional.empty()).open().cover(5L * FREE);
     }
 
     @Test
@@ -135,5 +136,17 @@ class MemoryBudgetTest {
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    @Test
+    void shouldChargeAllButHeartbeatsWhenTheSenderIsNotProved() {
+        MemoryBudget anybody = new MemoryBudget(1 << 20).shareOf(Optional.empty());
+
+        assertThatThrownBy(() ->
+                        IntStream.range(0, 1_000).forEach(post -> anybody.open().cover(60_000)))
+                .isInstanceOf(NoRoomException.class);
+
+        anybody.open().cover(1_000);
+        assertThat(anybody.bytes()).isEqualTo(anybody.maxBytes());
     }
 }
