@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.client.BytesRequestContent;
 import org.eclipse.jetty.client.HttpClient;
@@ -73,6 +74,9 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
     /** After so many successes in a row, posts that were made smaller may be twice as large again. */
     private static final int SUCCESSES_TO_GROW = 64;
 
+    /** A message is dropped when the node has closed the connection at it so often, each time after it took another post. */
+    private static final int CUTS_TO_DROP = 3;
+
     private final URI url;
     private final NodeInbox inbox;
     private final long wholePostMillis;
@@ -93,6 +97,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
 
     private final LogLimiter rejections = new LogLimiter(System::nanoTime);
     private int successes;
+    private int cuts;
     private boolean failing;
 
     /**
@@ -211,6 +216,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
             }
             failing = false;
             attached = true;
+            cuts = frames.posted > 0 ? 0 : cuts;
             body = null;
             frames.removePosted();
             if (++successes % SUCCESSES_TO_GROW == 0) {
@@ -222,21 +228,31 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         }
         successes = 0;
         if (CONTENT_REFUSED.contains(status) && frames.posted > 0) {
-            refused(status);
+            refused("answered " + status + " to");
             next();
             return;
         }
-        if (status == 0
-                && frames.posted > 1
+        // A server may close the connection at a body above its limit, and the reset may destroy its response.
+        boolean isCut = status == 0
                 && result.getRequest().getConnection() != null
-                && result.getRequestFailure() != null) {
-            // A server may close the connection at a body above its limit, and the reset may destroy its response.
+                && !(result.getFailure() instanceof TimeoutException);
+        if (isCut && frames.posted > 1) {
             split();
+        } else if (isCut && frames.posted == 1) {
+            if (attached && ++cuts == CUTS_TO_DROP) {
+                refused("closed the connection at");
+                next();
+                return;
+            }
+            // An empty post shows whether the message is the cause, or the node is away.
+            frames.posted = 0;
+            body = new byte[0];
         }
         again(result.isSucceeded() ? "it answered " + status : String.valueOf(result.getFailure()));
     }
 
-    private void refused(int status) {
+    /** @param how what the node did, for the log */
+    private void refused(String how) {
         if (frames.posted > 1) {
             split();
             return;
@@ -244,16 +260,17 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         Message message = frames.messages.element();
         frames.removePosted();
         body = null;
+        cuts = 0;
         inbox.rejected();
         long suppressed = rejections.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "dropped {} of {} bytes from member {}, because the node at {} answered {} to it alone; {} more since the last such line",
+                    "dropped {} of {} bytes from member {}, because the node at {} {} it alone; {} more since the last such line",
                     message.getType(),
                     message.getSerializedSize(),
                     Long.toHexString(message.getFrom()),
                     url,
-                    status,
+                    how,
                     suppressed);
         }
     }

@@ -31,6 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node whose server refuses some bodies. */
 class CallbackLimitTest {
+    /** In place of a status: no response. */
+    private static final int CLOSE = 444;
+
     private static final MemberId PEER = new MemberId(1);
 
     private final NodeInbox inbox = new NodeInbox(64 << 20);
@@ -60,7 +63,11 @@ class CallbackLimitTest {
                     body.get(message);
                     indexes.add(Message.parseFrom(message).getIndex());
                 }
-                response.setStatus(status.applyAsInt(size, indexes));
+                int code = status.applyAsInt(size, indexes);
+                if (code == CLOSE) {
+                    request.getConnectionMetaData().getConnection().close();
+                }
+                response.setStatus(code);
                 if (response.getStatus() == 204) {
                     taken.addAll(indexes);
                 }
@@ -99,7 +106,7 @@ class CallbackLimitTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {400, 413, 422})
+    @ValueSource(ints = {400, 413, 422, CLOSE})
     void shouldDropOnlyTheMessageThatIsRefusedAlone(int status) throws Exception {
         deliver((bytes, indexes) -> indexes.contains(2L) ? status : 204, IntStream.of(10, 10, 500, 10, 10));
 
@@ -113,5 +120,12 @@ class CallbackLimitTest {
         deliver((bytes, indexes) -> bodySizes.size() <= 2 ? 400 : 204, IntStream.of(10, 10));
 
         assertThat(taken).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void shouldDropNothingWhenTheNodeClosesEveryConnectionForAWhile() throws Exception {
+        deliver((bytes, indexes) -> bodySizes.size() > 1 && bodySizes.size() < 6 ? CLOSE : 204, IntStream.of(10));
+
+        assertThat(taken).containsExactly(0L);
     }
 }
