@@ -426,4 +426,12 @@ class MainTest {
         assertThat(status).isOne();
         assertThat(errLines()).containsExactly("rafthttp failing: the API cannot be started: Too many open files");
     }
+
+    @Test
+    void shouldNotReadAFileWhenAnArgumentBeginsWithAnAtSign() {
+        int status = run("member-id", "@.");
+
+        assertThat(status).isEqualTo(2);
+        assertThat(errLines()).anyMatch(line -> line.contains("@."));
+    }
 }

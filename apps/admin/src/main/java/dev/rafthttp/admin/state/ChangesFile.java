@@ -118,21 +118,28 @@ public final class ChangesFile<M> {
     }
 
     private Changes<M> changes(JsonObject all) {
-        checkCluster(ClusterId.parse(all.get(CLUSTER).getAsString()));
+        checkCluster(ClusterId.parse(required(all, CLUSTER).getAsString()));
         JsonElement isWhole = all.get("whole");
         Changes<M> changes =
                 isWhole != null && isWhole.getAsBoolean() ? Changes.whole(Map.of(), Set.of()) : Changes.none();
-        for (JsonElement element : all.getAsJsonArray("put")) {
+        for (JsonElement element : required(all, "put").getAsJsonArray()) {
             JsonObject member = element.getAsJsonObject();
-            MemberId id = MemberId.parse(member.get("id").getAsString());
+            MemberId id = MemberId.parse(required(member, "id").getAsString());
             changes.put().put(id, parse.apply(id, member));
         }
-        for (JsonElement id : all.getAsJsonArray("removed")) {
+        for (JsonElement id : required(all, "removed").getAsJsonArray()) {
             MemberId removed = MemberId.parse(id.getAsString());
             changes.put().remove(removed);
             changes.removed().add(removed);
         }
         return changes;
+    }
+
+    private static JsonElement required(JsonObject object, String key) {
+        if (!object.has(key)) {
+            throw new IllegalArgumentException("\"" + key + "\" is missing");
+        }
+        return object.get(key);
     }
 
     /**

@@ -46,6 +46,7 @@ final class JsonFile {
                 | IllegalStateException
                 | IllegalArgumentException
                 | UnsupportedOperationException
+                | ClassCastException
                 | NullPointerException e) {
             throw new StateFileException(file, "cannot be read: " + e + "; repair it, or move it away", e);
         }

@@ -3,6 +3,8 @@ package dev.rafthttp.admin.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class JsonFileTest {
     @TempDir
@@ -46,5 +50,18 @@ class JsonFileTest {
 
         assertThatThrownBy(() -> file.read(json -> json)).hasMessageContaining("more than 1048576 bytes");
         assertThatThrownBy(() -> file.write(new Content("x".repeat(1 << 20)))).hasMessageContaining("limit of 1048576");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        {"cluster":"1"}                         | "put" is missing
+        {"cluster":"1","put":{},"removed":[]}   | Not a JSON Array: {}
+        {"cluster":"1","put":[{}],"removed":[]} | "id" is missing
+        """)
+    void shouldNameTheFileAndTheMistakeWhenItIsGarbled(String content, String mistake) throws IOException {
+        Path path = Files.writeString(folder.resolve("peers.json"), content);
+        ChangesFile<MemberId> file = new ChangesFile<>(path, ClusterId.parse("1"), (id, json) -> id, id -> id);
+
+        assertThatThrownBy(file::read).hasMessageContainingAll(path.toString(), mistake);
     }
 }

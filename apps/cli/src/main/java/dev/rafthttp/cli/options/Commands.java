@@ -98,6 +98,7 @@ public final class Commands {
         return commandLine
                 .setDefaultValueProvider(settings)
                 .setInterpolateVariables(false)
+                .setExpandAtFiles(false)
                 .setUnmatchedArgumentsAllowed(true)
                 .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
