@@ -14,7 +14,11 @@ import java.util.concurrent.CompletionStage;
  * A method may call the transport, except for {@link RaftTransport#close}. No method may block, because the threads
  * that read the network call them, and a few of these threads serve all peers. For a Raft node that must block, there
  * is {@link BlockingRaft}.
+ *
+ * <p>Only {@link #process(Message)} has to be implemented, so a lambda will do at first. A node that changes its membership or
+ * sends snapshots also needs the other methods.
  */
+@FunctionalInterface
 public interface RaftCallback {
 
     /**
@@ -77,15 +81,17 @@ public interface RaftCallback {
 
     /**
      * Whether a member has been removed from the cluster, so that it is refused. Called for every message, so it must
-     * be fast.
+     * be fast. False unless it is overridden.
      */
-    boolean isIdRemoved(MemberId id);
+    default boolean isIdRemoved(MemberId id) {
+        return false;
+    }
 
     /**
      * A peer cannot be reached. Called once at the beginning of an outage, and again while messages to the peer are
-     * dropped or in doubt, at most once per second.
+     * dropped or in doubt, at most once per second. Does nothing unless it is overridden.
      */
-    void reportUnreachable(MemberId id);
+    default void reportUnreachable(MemberId id) {}
 
     /**
      * A peer became slow, or is no longer slow, as {@code link} says: messages to it take much longer than usual, or are
@@ -96,13 +102,14 @@ public interface RaftCallback {
 
     /**
      * The sending of a snapshot has ended. Called exactly once for each MsgSnap that was given to
-     * {@link RaftTransport#send} or {@link RaftTransport#sendSnapshot}.
+     * {@link RaftTransport#send} or {@link RaftTransport#sendSnapshot}. Does nothing unless it is overridden. etcd's Raft sends a
+     * follower no entries until it gets this report.
      */
-    void reportSnapshot(MemberId id, SnapshotStatus status);
+    default void reportSnapshot(MemberId id, SnapshotStatus status) {}
 
     /**
      * A peer says that this member has been removed from the cluster. The Raft node must stop. Called once. From then
-     * on, {@link TransportStatus#removed} has the details.
+     * on, {@link TransportStatus#removed} has the details. Does nothing unless it is overridden.
      */
-    void reportRemoved(RemovedMemberException cause);
+    default void reportRemoved(RemovedMemberException cause) {}
 }
