@@ -82,7 +82,11 @@ public record AccessLimits(
                 USUAL_REQUEST_RATE);
     }
 
+    /** A runtime image may lack the module that knows the limit. */
     private static long mostFiles() {
+        if (ModuleLayer.boot().findModule("jdk.management").isEmpty()) {
+            return Long.MAX_VALUE;
+        }
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
                 ? system.getMaxFileDescriptorCount()
                 : Long.MAX_VALUE;

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.eclipse.jetty.util.Jetty;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +56,7 @@ public final class TransportRuntime implements AutoCloseable {
      * @param coupler told of every stream; {@link StreamCoupler#NONE} unless the transport is a relay's
      * @param received the limit of memory for everything that is being received
      * @throws UncheckedIOException if the files of peer TLS cannot be used
+     * @throws IllegalStateException if the version of Jetty is not supported
      */
     public TransportRuntime(
             TransportConfig config,
@@ -62,6 +64,7 @@ public final class TransportRuntime implements AutoCloseable {
             TransportMetrics metrics,
             StreamCoupler coupler,
             MemoryBudget received) {
+        JettyVersion.check(Jetty.VERSION);
         this.config = config;
         String name = name();
         threads = threads(name);
