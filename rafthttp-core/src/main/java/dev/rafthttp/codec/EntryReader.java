@@ -79,7 +79,8 @@ final class EntryReader {
             group = in.get(at++);
             value |= (long) (group & GROUP_MASK) << shift;
             if (group >= 0) {
-                return value;
+                // Versions of protobuf disagree about a tenth byte that is not 1, which nobody writes.
+                return shift == Long.SIZE - 1 && group != 1 ? unexpected() : value;
             }
         }
         return unexpected();
