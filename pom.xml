@@ -24,6 +24,7 @@
     <module>rafthttp-core</module>
     <module>rafthttp-client</module>
     <module>rafthttp-server</module>
+    <module>integrations/bom</module>
     <module>integrations/metrics</module>
     <module>integrations/microraft</module>
     <module>integrations/safety</module>
@@ -48,7 +49,9 @@
     <jetty.version>12.1.14</jetty.version>
     <!-- Later ones are not published; it works with the Jetty above, whose modules it is given instead of its own. -->
     <jetty.unixdomain.version>12.1.12</jetty.unixdomain.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <!-- The oldest supported line: generated code runs on later versions, but on no earlier one. -->
+    <protobuf.version>3.25.8</protobuf.version>
+    <protobuf.newest.version>4.36.2</protobuf.newest.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -75,6 +78,12 @@
     <jazzer.version>0.30.0</jazzer.version>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
+
+    <!-- When the jars of sources and Javadoc are made: after the tests, so that mvn verify does not wait for them. -->
+    <documentation.phase>install</documentation.phase>
+
+    <!-- Warnings that one module turns off. -->
+    <lint.module/>
 
     <!-- JVM arguments of the test runner. A collector with threads of its own takes the cores from those tests that run beside. -->
     <test.jvm.arguments>-Xmx1g -XX:+UseSerialGC</test.jvm.arguments>
@@ -553,10 +562,13 @@
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <!-- serial: exceptions are never serialized here. processing: no annotation processor claims JUnit's
-                 annotations. this-escape: the second JDK's, and generated protobuf code trips it. -->
-            <arg>-Xlint:all,-serial,-processing,-options${lint.extra}</arg>
+                 annotations. this-escape: the second JDK's, and generated protobuf code trips it. module: a qualified export
+                 names modules that are built later. requires-*: protobuf and others have no descriptors. -->
+            <arg>-Xlint:all,-serial,-processing,-options,-module,-requires-automatic,-requires-transitive-automatic${lint.extra}${lint.module}</arg>
             <arg>-parameters</arg>
           </compilerArgs>
+          <!-- Tests run on the class path; tests/consumers has the module path. -->
+          <useModulePath>false</useModulePath>
         </configuration>
       </plugin>
       <plugin>
@@ -565,6 +577,7 @@
         <version>3.6.0</version>
         <configuration>
           <skipTests>${surefire.skip}</skipTests>
+          <useModulePath>false</useModulePath>
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <!-- The fork number gives each test JVM its own range of ports. -->
           <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
@@ -586,6 +599,68 @@
           <!-- Ends a test that ignores the interrupt of its timeout. -->
           <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.4.0</version>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <phase>${documentation.phase}</phase>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>3.12.0</version>
+        <executions>
+          <execution>
+            <id>javadoc</id>
+            <phase>${documentation.phase}</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <quiet>true</quiet>
+          <!-- It ends before the second compiler pays. -->
+          <additionalJOptions>
+            <option>-J-XX:TieredStopAtLevel=1</option>
+            <option>-J-XX:+UseSerialGC</option>
+          </additionalJOptions>
+          <!-- Not every public method needs a comment; what a comment refers to must exist. -->
+          <doclint>all,-missing</doclint>
+          <failOnWarnings>true</failOnWarnings>
+          <!-- The same bytes, whoever builds, and nothing is fetched. -->
+          <notimestamp>true</notimestamp>
+          <bottom/>
+          <detectJavaApiLink>false</detectJavaApiLink>
+          <detectLinks>false</detectLinks>
+          <detectOfflineLinks>false</detectOfflineLinks>
+        </configuration>
+      </plugin>
+      <plugin>
+        <!-- Maven's own execution would come before the two above. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>install</id>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
@@ -617,6 +692,7 @@
       <modules>
         <module>tests/interop</module>
         <module>tests/conformance</module>
+        <module>tests/consumers</module>
         <module>tests/chaos</module>
         <module>tests/browser</module>
         <module>tests/bench</module>
@@ -637,6 +713,7 @@
             </executions>
             <configuration>
               <groups>${it.tags}</groups>
+              <useModulePath>false</useModulePath>
               <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
               <!-- The fork number gives each test JVM its own range of ports. -->
               <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
@@ -657,6 +734,31 @@
               </properties>
               <!-- Ends a test that ignores the interrupt of its timeout. -->
               <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Runs the tests on the newest protobuf-java. The classes stay those that were compiled against the oldest, as for a user. -->
+      <id>newest-protobuf</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <classpathDependencyExcludes>
+                <exclude>com.google.protobuf:protobuf-java</exclude>
+                <exclude>com.google.protobuf:protobuf-java-util</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <dependency>
+                  <groupId>com.google.protobuf</groupId>
+                  <artifactId>protobuf-java-util</artifactId>
+                  <version>${protobuf.newest.version}</version>
+                </dependency>
+              </additionalClasspathDependencies>
             </configuration>
           </plugin>
         </plugins>
@@ -825,51 +927,11 @@
     <profile>
       <!-- What a release has beside its jars: docs/releasing.md. .ci/reproducible builds it too. -->
       <id>release</id>
+      <properties>
+        <documentation.phase>package</documentation.phase>
+      </properties>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
-            <executions>
-              <execution>
-                <id>sources</id>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.12.0</version>
-            <executions>
-              <execution>
-                <id>javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-              </execution>
-            </executions>
-            <configuration>
-              <quiet>true</quiet>
-              <!-- It ends before the second compiler pays. -->
-              <additionalJOptions>
-                <option>-J-XX:TieredStopAtLevel=1</option>
-                <option>-J-XX:+UseSerialGC</option>
-              </additionalJOptions>
-              <!-- Not every public method needs a comment; what a comment refers to must exist. -->
-              <doclint>all,-missing</doclint>
-              <failOnWarnings>true</failOnWarnings>
-              <!-- The same bytes, whoever builds, and nothing is fetched. -->
-              <notimestamp>true</notimestamp>
-              <bottom/>
-              <detectJavaApiLink>false</detectJavaApiLink>
-              <detectLinks>false</detectLinks>
-              <detectOfflineLinks>false</detectOfflineLinks>
-            </configuration>
-          </plugin>
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>

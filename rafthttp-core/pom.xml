@@ -14,6 +14,8 @@
   <description>Codecs, queues, streams and peers: the transport's own logic, without an HTTP library.</description>
 
   <properties>
+    <!-- The code that protoc 3.25 generates for proto2 uses its own deprecated fields. -->
+    <lint.module>,-deprecation</lint.module>
     <!-- All of it: what is allocated, and what races, depend on the second compiler. -->
     <test.jit/>
     <!-- They compute, and do not wait. -->

@@ -52,6 +52,17 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <!-- A descriptor would have to name MicroRaft's module, which has no stable name. -->
+            <id>default-jar</id>
+            <configuration>
+              <archive>
+                <manifestEntries>
+                  <Automatic-Module-Name>dev.rafthttp.microraft</Automatic-Module-Name>
+                </manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
+          <execution>
             <id>fixtures</id>
             <phase>package</phase>
           </execution>

@@ -118,6 +118,7 @@ public class PeerManager implements RaftTransport {
      *
      * @param runtime its owner starts it before this manager, and closes it afterwards
      */
+    @SuppressWarnings("exports") // Not API: for the server module.
     public PeerManager(TransportRuntime runtime) {
         this(runtime, false);
     }
@@ -398,6 +399,7 @@ public class PeerManager implements RaftTransport {
     }
 
     /** Opens, fills and closes single streams, for a relay, which must know what becomes of each message. */
+    @SuppressWarnings("exports") // Not API: for the relay.
     public StreamControl streams() {
         return streams;
     }
@@ -416,6 +418,7 @@ public class PeerManager implements RaftTransport {
     }
 
     /** The peers, for the servlets that accept their streams and posts. */
+    @SuppressWarnings("exports") // Not API: for the server module.
     public PeerRegistry registry() {
         return registry;
     }

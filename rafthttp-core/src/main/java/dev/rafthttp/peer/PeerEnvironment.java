@@ -7,7 +7,6 @@ import dev.rafthttp.coupling.GuardedCoupler;
 import dev.rafthttp.coupling.StreamCoupler;
 import dev.rafthttp.ledger.RaftReports;
 import dev.rafthttp.member.ServerVersion;
-import dev.rafthttp.metrics.GuardedMetrics;
 import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.outbound.Drainers;
 import dev.rafthttp.runtime.Scheduler;

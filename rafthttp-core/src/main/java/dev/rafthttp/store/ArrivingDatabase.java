@@ -7,6 +7,9 @@ import java.io.InputStream;
  * whether bytes have arrived, so that no thread waits for the network.
  */
 public abstract class ArrivingDatabase extends InputStream {
+    /** For subclasses. */
+    protected ArrivingDatabase() {}
+
     /**
      * Whether the next read will return or throw without waiting. Must neither block nor throw. Called by the thread
      * that reads.

@@ -6,6 +6,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.peer.GuardedMetrics;
 import dev.rafthttp.raftpb.MessageType;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;

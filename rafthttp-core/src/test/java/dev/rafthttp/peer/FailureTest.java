@@ -29,7 +29,6 @@ import dev.rafthttp.inbound.StreamReceiver;
 import dev.rafthttp.ledger.PeerLedger;
 import dev.rafthttp.ledger.RaftReports;
 import dev.rafthttp.member.Dialect;
-import dev.rafthttp.metrics.GuardedMetrics;
 import dev.rafthttp.metrics.PeerMetrics;
 import dev.rafthttp.outbound.Drainers;
 import dev.rafthttp.outbound.Pipeline;

@@ -96,6 +96,7 @@ public final class JettyRaftTransport extends PeerManager {
         }
 
         /** Couples this transport's streams to those of another one, in a relay. Default {@link StreamCoupler#NONE}. */
+        @SuppressWarnings("exports") // Not API: for the relay.
         public Builder coupler(StreamCoupler coupler) {
             this.coupler = coupler;
             return this;
@@ -107,6 +108,7 @@ public final class JettyRaftTransport extends PeerManager {
          * of the budget, and so may all posts together whose sender no certificate proves. Transports that share a heap share one budget. Default: {@link
          * #receiveBytes} of a quarter of the heap.
          */
+        @SuppressWarnings("exports") // Not API: for the relay.
         public Builder received(MemoryBudget budget) {
             this.received = budget;
             return this;
@@ -132,6 +134,7 @@ public final class JettyRaftTransport extends PeerManager {
          * Makes the transport; nothing runs before {@link JettyRaftTransport#start}.
          *
          * @throws java.io.UncheckedIOException if the files of peer TLS cannot be used
+         * @throws IllegalStateException if the version of Jetty is not supported; the message says how to get one that is
          */
         public JettyRaftTransport build() {
             return new JettyRaftTransport(this);
@@ -169,6 +172,7 @@ public final class JettyRaftTransport extends PeerManager {
      * The files of {@link TransportConfig#tls}, for a user's own server and client that speak for the same member;
      * empty if none are configured. From {@link #start} on, they are read again when they change.
      */
+    @SuppressWarnings("exports") // Not API: for the sidecar and the relay.
     public Optional<TlsReloader> tls() {
         return runtime.tls();
     }

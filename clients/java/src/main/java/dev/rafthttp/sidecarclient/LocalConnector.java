@@ -9,6 +9,9 @@ import org.eclipse.jetty.io.SelectorManager;
 
 /** Jetty's connector between a node and its sidecar. It never {@linkplain SelfConnection takes the port} of the other. */
 public final class LocalConnector extends ClientConnector {
+    /** Makes a connector; its client starts it. */
+    public LocalConnector() {}
+
     @Override
     protected SelectorManager newSelectorManager() {
         return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {

@@ -34,7 +34,7 @@ class PublicApiTest {
     @EnumSource(names = {"CORE", "CLIENT", "SERVER", "METRICS", "MICRORAFT", "SAFETY", "SIDECAR_CLIENT", "JUNIT"})
     void shouldMatchItsSnapshot(ShippedModule module) throws IOException {
         String api = javap(ShippedModule.CLASSES.that(ShippedModule.in(Set.of(module))).stream()
-                .filter(PublicApiTest::isApi)
+                .filter(type -> isApi(type) && module.exports(type.getPackageName()))
                 .sorted(Comparator.comparing(JavaClass::getName))
                 .map(type -> Path.of(type.getSource().orElseThrow().getUri()).toString()));
         Path snapshot = Checkout.resolve("docs/api/" + module.artifactId() + ".txt");

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
  * {@code _total} of counters and {@code _seconds} of histograms, which Micrometer's registry for Prometheus adds.
  * Histograms have a count and a sum, but no buckets.
  */
+@SuppressWarnings("exports") // Micrometer is optional: whoever uses this class requires it.
 public final class MicrometerMetrics {
     private MicrometerMetrics() {}
 

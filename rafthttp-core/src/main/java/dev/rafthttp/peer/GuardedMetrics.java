@@ -1,9 +1,11 @@
-package dev.rafthttp.metrics;
+package dev.rafthttp.peer;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.member.MemberId;
+import dev.rafthttp.metrics.PeerMetrics;
+import dev.rafthttp.metrics.TransportMetrics;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.runtime.Clock;
 import dev.rafthttp.runtime.LogLimiter;

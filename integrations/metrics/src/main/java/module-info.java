@@ -1,0 +1,8 @@
+/** The transport's metrics for Prometheus and Micrometer. */
+module dev.rafthttp.metrics {
+    requires transitive dev.rafthttp.core;
+    requires transitive io.prometheus.metrics.model;
+    requires static micrometer.core;
+
+    exports dev.rafthttp.metrics.export;
+}

@@ -1,0 +1,8 @@
+/** The whole transport, which dials and listens: {@link dev.rafthttp.transport.JettyRaftTransport}. */
+module dev.rafthttp.server {
+    requires transitive dev.rafthttp.client;
+    requires transitive org.eclipse.jetty.ee11.servlet;
+    requires org.slf4j;
+
+    exports dev.rafthttp.transport;
+}

@@ -1,0 +1,22 @@
+package example;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.rafthttp.RaftTransport;
+import org.junit.jupiter.api.Test;
+
+class ModulePathTest {
+    @Test
+    void shouldExchangeMessages() throws Exception {
+        TwoMembers.exchangeMessages();
+    }
+
+    @Test
+    void shouldHideWhatIsNotApi() {
+        Module core = RaftTransport.class.getModule();
+
+        assertEquals("dev.rafthttp.core", core.getName());
+        assertFalse(core.isExported("dev.rafthttp.outbound", getClass().getModule()));
+    }
+}

@@ -1,0 +1,82 @@
+package example;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.TransportConfig;
+import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.member.Dialect;
+import dev.rafthttp.member.MemberId;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** What every project does: two members exchange messages on both lanes, in both dialects. */
+public final class TwoMembers {
+    private static final MemberId A = MemberId.parse("a");
+    private static final MemberId B = MemberId.parse("b");
+
+    private TwoMembers() {}
+
+    /** Throws an {@link AssertionError} unless all messages arrive as they were sent. */
+    public static void exchangeMessages() throws InterruptedException {
+        for (Dialect dialect : Dialect.values()) {
+            BlockingQueue<Message> atB = new LinkedBlockingQueue<>();
+            try (JettyRaftTransport a = member(A, new LinkedBlockingQueue<>());
+                    JettyRaftTransport b = member(B, atB)) {
+                b.addPeer(A, a.urls(), dialect);
+                a.addPeer(B, b.urls(), dialect);
+                awaitStreams(a);
+
+                Message heartbeat = Message.newBuilder()
+                        .setType(MessageType.MsgHeartbeat)
+                        .setFrom(0xa)
+                        .setTo(0xb)
+                        .setTerm(1)
+                        .build();
+                Message append = heartbeat.toBuilder()
+                        .setType(MessageType.MsgApp)
+                        .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x=1")))
+                        .build();
+                for (Message sent : new Message[] {heartbeat, append}) {
+                    a.send(sent);
+                    Message received = atB.poll(1, TimeUnit.MINUTES);
+                    // toString uses protobuf's reflection, which is where versions and modules go wrong.
+                    if (!sent.toString().equals(String.valueOf(received))) {
+                        throw new AssertionError("sent " + sent + ", received " + received);
+                    }
+                }
+            }
+        }
+    }
+
+    private static JettyRaftTransport member(MemberId id, BlockingQueue<Message> inbox) {
+        TransportConfig config = TransportConfig.builder(id, ClusterId.parse("cafe")).build();
+        JettyRaftTransport transport = JettyRaftTransport.builder(config, message -> {
+                    inbox.add(message);
+                    return RaftCallback.TAKEN;
+                })
+                .listen("127.0.0.1", 0)
+                .build();
+        transport.start();
+        return transport;
+    }
+
+    /** Without streams, the messages would be posted, and much of the library would not run. */
+    private static void awaitStreams(JettyRaftTransport transport) throws InterruptedException {
+        for (int tries = 0; !isAttached(transport, Lane.MESSAGE) || !isAttached(transport, Lane.MSGAPP); tries++) {
+            if (tries == 6_000) {
+                throw new AssertionError("no streams: " + transport.status());
+            }
+            Thread.sleep(10);
+        }
+    }
+
+    private static boolean isAttached(JettyRaftTransport transport, Lane lane) {
+        return transport.status().peers().get(0).lanes().get(lane).attached();
+    }
+}
