@@ -153,7 +153,6 @@ class BadInputTest {
         "ff ff ff ff ff ff ff ff ff ff, 10, a tag without an end",
         "10, 1, a number that is missing",
         "10 ff, 2, a number that is cut",
-        "10 ff ff ff ff ff ff ff ff ff ff, 11, a number of more than 10 bytes",
         "62 05 00, 2, bytes that are cut",
         "62 ff ff ff ff 07, 6, bytes of 2 GiB",
         "62 ff ff ff ff 0f, 6, bytes of negative length",
@@ -240,5 +239,14 @@ class BadInputTest {
 
     private static String hex(ByteString bytes) {
         return HexFormat.of().formatHex(bytes.toByteArray());
+    }
+
+    /** Versions of protobuf notice this at different bytes. */
+    @Test
+    void shouldRefuseANumberOfElevenBytes() {
+        String frame = HexFormat.of().toHexDigits(12L) + "10" + "ff".repeat(10) + "01";
+
+        assertThatThrownBy(() -> decode(new MessageDecoder(LIMITS, MemoryBudget.unlimited()), frame, false))
+                .isInstanceOf(CorruptFrameException.class);
     }
 }
