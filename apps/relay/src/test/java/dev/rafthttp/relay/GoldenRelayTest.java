@@ -73,7 +73,6 @@ class GoldenRelayTest {
      * before it has read anything, and asks for another.
      */
     private void write(GoldenStream golden, RecordingCallback raft) {
-        StreamType type = StreamType.valueOf(golden.lane().name());
         while (true) {
             RawConnection next;
             try {
@@ -81,18 +80,27 @@ class GoldenRelayTest {
             } catch (UncheckedIOException closed) {
                 return;
             }
-            if (raft.processed().isEmpty() && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
-                close(stream);
-                stream = next;
-                next.send(
-                                "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
-                        .send(Integer.toHexString(golden.bytes().length) + "\n")
-                        .send(golden.bytes())
-                        .send("\n");
-            } else {
-                next.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n")
-                        .close();
+            try {
+                respond(next, golden, raft);
+            } catch (IllegalStateException | UncheckedIOException givenUp) {
+                next.close();
             }
+        }
+    }
+
+    private void respond(RawConnection next, GoldenStream golden, RecordingCallback raft) {
+        StreamType type = StreamType.valueOf(golden.lane().name());
+        if (raft.processed().isEmpty() && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
+            close(stream);
+            stream = next;
+            next.send(
+                            "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
+                    .send(Integer.toHexString(golden.bytes().length) + "\n")
+                    .send(golden.bytes())
+                    .send("\n");
+        } else {
+            next.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n")
+                    .close();
         }
     }
 
