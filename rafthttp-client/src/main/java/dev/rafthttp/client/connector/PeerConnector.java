@@ -4,7 +4,6 @@ import dev.rafthttp.jetty.ReadyEndPoint;
 import dev.rafthttp.member.MemberId;
 import dev.rafthttp.runtime.FewThreads;
 import dev.rafthttp.runtime.SelfConnection;
-import java.io.Closeable;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
@@ -162,8 +161,8 @@ final class PeerConnector extends ClientConnector {
         return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
             @Override
             protected void execute(Runnable task) {
-                // Tasks for connections can be closed. The other task is the selector, which runs until the end.
-                (task instanceof Closeable ? few : getExecutor()).execute(task);
+                // The task at the start is the selector, which runs until the end.
+                (isStarting() ? getExecutor() : few).execute(task);
             }
 
             @Override
