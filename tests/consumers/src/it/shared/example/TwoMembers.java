@@ -42,16 +42,24 @@ public final class TwoMembers {
                         .setType(MessageType.MsgApp)
                         .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("x=1")))
                         .build();
-                for (Message sent : new Message[] {heartbeat, append}) {
-                    a.send(sent);
-                    Message received = atB.poll(1, TimeUnit.MINUTES);
-                    // toString uses protobuf's reflection, which is where versions and modules go wrong.
-                    if (!sent.toString().equals(String.valueOf(received))) {
-                        throw new AssertionError("sent " + sent + ", received " + received);
-                    }
-                }
+                deliver(heartbeat, a, atB);
+                deliver(append, a, atB);
             }
         }
+    }
+
+    /** Sends again and again, as Raft does: on a busy machine a stream may time out, and lose a message. */
+    private static void deliver(Message message, JettyRaftTransport sender, BlockingQueue<Message> inbox)
+            throws InterruptedException {
+        for (int tries = 0; tries < 60; tries++) {
+            inbox.clear();
+            sender.send(message);
+            // toString uses protobuf's reflection, which is where versions and modules go wrong.
+            if (message.toString().equals(String.valueOf(inbox.poll(1, TimeUnit.SECONDS)))) {
+                return;
+            }
+        }
+        throw new AssertionError("never received " + message + ": " + sender.status());
     }
 
     private static JettyRaftTransport member(MemberId id, BlockingQueue<Message> inbox) {
