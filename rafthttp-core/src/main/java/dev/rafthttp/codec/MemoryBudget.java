@@ -57,11 +57,12 @@ public final class MemoryBudget {
      * @param whose who it is for, in the words of an error, such as {@code from peer 8e9e05c52164694d}
      */
     public MemoryBudget share(String whose) {
-        return share(whose, FREE_BYTES);
+        return new MemoryBudget(what + " " + whose, this, maxBytes / 2, FREE_BYTES);
     }
 
-    private MemoryBudget share(String whose, int free) {
-        return new MemoryBudget(what + " " + whose, this, maxBytes / 2, free);
+    /** It is larger by the free bytes that its requests lack, so that the largest post still fits. */
+    private MemoryBudget shareOfAnybody() {
+        return new MemoryBudget(what + " by posts", this, maxBytes / 2 + FREE_BYTES, FREE_BYTES_OF_ANYBODY);
     }
 
     /**
@@ -72,9 +73,7 @@ public final class MemoryBudget {
      */
     public synchronized MemoryBudget shareOf(Optional<MemberId> peer) {
         return senders.computeIfAbsent(
-                peer,
-                any -> peer.map(id -> share("from peer " + id))
-                        .orElseGet(() -> share("by posts", FREE_BYTES_OF_ANYBODY)));
+                peer, any -> peer.map(id -> share("from peer " + id)).orElseGet(this::shareOfAnybody));
     }
 
     /** Opens the account of one stream or request. */

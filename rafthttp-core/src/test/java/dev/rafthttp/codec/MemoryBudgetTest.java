@@ -1,6 +1,7 @@
 package dev.rafthttp.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.error.NoRoomException;
@@ -148,5 +149,11 @@ class MemoryBudgetTest {
 
         anybody.open().cover(1_000);
         assertThat(anybody.bytes()).isEqualTo(anybody.maxBytes());
+    }
+
+    @Test
+    void shouldHaveRoomForAsLargeAPostWhenTheSenderIsNotProved() {
+        assertThatNoException()
+                .isThrownBy(() -> budget.shareOf(Optional.empty()).open().cover(6L * FREE));
     }
 }
