@@ -59,7 +59,10 @@ public class AnyHostClient extends HttpClient {
 
     /** Closes the connection after a response, instead of keeping it in the pool. Call when its headers have arrived. */
     public static void closeAfter(Response response) {
-        ((HttpResponse) response).addHeader(HttpFields.CONNECTION_CLOSE);
+        // Any other is a copy that Jetty passes on after "Expect: 100-continue" has failed, which ends the connection.
+        if (response instanceof HttpResponse arriving) {
+            arriving.addHeader(HttpFields.CONNECTION_CLOSE);
+        }
     }
 
     @Override
