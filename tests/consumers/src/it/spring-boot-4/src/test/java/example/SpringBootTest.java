@@ -1,14 +1,17 @@
 package example;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.client.RestClient;
 
 /** For Spring Boot 3 too. The application's own server is Tomcat, which brings another copy of the servlet API. */
 class SpringBootTest {
@@ -23,12 +26,15 @@ class SpringBootTest {
     }
 
     @Test
-    void shouldExchangeMessagesInsideAWebApplication() {
+    void shouldExchangeMessagesInsideAWebApplication() throws IOException {
         try (ConfigurableApplicationContext context =
                 SpringApplication.run(Application.class, "--server.address=127.0.0.1", "--server.port=0")) {
             String url = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/exchange";
 
-            assertEquals("exchanged", RestClient.create().get().uri(url).retrieve().body(String.class));
+            // Not Spring's client, whose timeout a busy machine can exceed.
+            try (InputStream response = URI.create(url).toURL().openStream()) {
+                assertEquals("exchanged", new String(response.readAllBytes(), UTF_8));
+            }
         }
     }
 }
