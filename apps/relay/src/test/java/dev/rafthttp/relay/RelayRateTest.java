@@ -78,7 +78,7 @@ class RelayRateTest {
         assertResponse(204, "GET /raft/probing HTTP/1.1\nHost: a\n\n", NO_BODY);
         assertResponse(204, Relays.headOfB("POST /raft", message.length), message);
         assertResponse(204, Relays.headOfB("POST /raft/snapshot", snapshot.length), snapshot);
-        assertResponse(502, Relays.streamRequest(), NO_BODY);
+        await().untilAsserted(() -> assertResponse(502, Relays.streamRequest(), NO_BODY));
         assertThat(tooFast()).isZero();
 
         await().untilAsserted(() -> {

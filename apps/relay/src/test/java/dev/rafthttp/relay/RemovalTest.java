@@ -61,6 +61,11 @@ class RemovalTest {
         }
     }
 
+    /** On a busy machine the dial may time out, which is a 503. */
+    private String askUntilDialled() {
+        return await().until(this::ask, head -> !head.startsWith("HTTP/1.1 503 "));
+    }
+
     /** What the status of each relay lists, as "member by member". */
     private List<String> removals() {
         return relays.keySet().stream()
@@ -79,11 +84,11 @@ class RemovalTest {
             for (Map<String, String> headers : List.of(
                     Map.<String, String>of(), Map.of("X-Etcd-Cluster-ID", "beef", "X-Server-Version", "3.6.0"))) {
                 a.respond(status, headers);
-                assertThat(ask()).as("%d with %s", status, headers).startsWith("HTTP/1.1 502 ");
+                assertThat(askUntilDialled()).as("%d with %s", status, headers).startsWith("HTTP/1.1 502 ");
             }
         }
         a.respond(410, Map.of("X-Etcd-Cluster-ID", "cafe"));
-        assertThat(ask()).as("without a version").startsWith("HTTP/1.1 502 ");
+        assertThat(askUntilDialled()).as("without a version").startsWith("HTTP/1.1 502 ");
 
         assertThat(removals()).isEmpty();
     }

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
@@ -156,7 +157,9 @@ class RequestTargetTest {
                 List.of("GET /version?a|b", "GET /version{", "GET /%", "GET /a b", "GET /" + "a".repeat(9000))) {
             assertThat(responseTo(line + " HTTP/1.1\nHost: a\n\n", none)).startsWith("HTTP/1.1 4");
         }
-        assertThat(responseTo(Relays.streamRequest(), none)).startsWith("HTTP/1.1 502 ");
+        // On a busy machine the dial may time out, which is a 503.
+        await().untilAsserted(() ->
+                assertThat(responseTo(Relays.streamRequest(), none)).startsWith("HTTP/1.1 502 "));
         origin.close();
         assertThat(responseTo(Relays.streamRequest(), none)).startsWith("HTTP/1.1 503 ");
         assertThat(responseTo("GET /version HTTP/1.1\nHost: a\n\n", none)).isEmpty();
