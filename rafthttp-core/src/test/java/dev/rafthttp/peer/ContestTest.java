@@ -255,17 +255,17 @@ class ContestTest {
     }
 
     @Test
-    void shouldGiveTheProvedProcessBothLanesAndItsPostsWhenAStrangerHasWonTheContest() {
-        StreamOrigin stranger = instance("stranger", 1);
+    void shouldGiveTheProvedProcessBothLanesAndItsPostsWhenAnImpostorHasWonTheContest() {
+        StreamOrigin impostor = instance("impostor", 1);
         StreamOrigin member = instance("member", 2);
-        alive.add(stranger);
+        alive.add(impostor);
         for (StreamType type : StreamType.values()) {
-            ask(type, stranger);
+            ask(type, impostor);
         }
         for (int i = 0; i <= Contest.MAX_WANTED; i++) {
-            assertThat(ask(StreamType.MESSAGE, member)).contains(stranger);
+            assertThat(ask(StreamType.MESSAGE, member)).contains(impostor);
         }
-        assertThat(contest.rivalOfPost(member)).contains(stranger);
+        assertThat(contest.rivalOfPost(member)).contains(impostor);
 
         contest.provedBy(StreamOrigin.digestOf("member"));
 
@@ -273,7 +273,7 @@ class ContestTest {
         assertThat(ask(StreamType.MESSAGE, member)).isEmpty();
         assertThat(open.values()).containsExactly(member);
         assertThat(ask(StreamType.MSGAPP, member)).isEmpty();
-        assertOnlyAccepted(member, stranger);
+        assertOnlyAccepted(member, impostor);
     }
 
     @Test

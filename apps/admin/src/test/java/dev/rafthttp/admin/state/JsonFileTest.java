@@ -58,10 +58,10 @@ class JsonFileTest {
         {"cluster":"1","put":{},"removed":[]}   | Not a JSON Array: {}
         {"cluster":"1","put":[{}],"removed":[]} | "id" is missing
         """)
-    void shouldNameTheFileAndTheMistakeWhenItIsGarbled(String content, String mistake) throws IOException {
+    void shouldNameTheFileAndTheErrorWhenItIsGarbled(String content, String error) throws IOException {
         Path path = Files.writeString(folder.resolve("peers.json"), content);
         ChangesFile<MemberId> file = new ChangesFile<>(path, ClusterId.parse("1"), (id, json) -> id, id -> id);
 
-        assertThatThrownBy(file::read).hasMessageContainingAll(path.toString(), mistake);
+        assertThatThrownBy(file::read).hasMessageContainingAll(path.toString(), error);
     }
 }
