@@ -44,12 +44,17 @@ public record Logs(boolean json, String level) {
 
     private static final LogWriter STDERR = LogWriter.start(Logs::write, DroppedLogLines::increment);
 
+    static {
+        // The writer is a daemon, and a program that only has this module on its class path knows nothing of flush().
+        Runtime.getRuntime().addShutdownHook(new Thread(Logs::flush, "flush-log"));
+    }
+
     private static void write(byte[] line) {
         System.err.write(line, 0, line.length);
         System.err.flush();
     }
 
-    /** Waits for at most two seconds until all lines so far are written. Call before the process ends. */
+    /** Waits for at most two seconds until all lines so far are written. Call before the process halts. */
     public static void flush() {
         STDERR.flush(FLUSH_TIMEOUT);
     }

@@ -67,6 +67,14 @@ class LogsTest {
         Path program = Files.writeString(folder.resolve("Program.java"), """
                 class Program {
                     public static void main(String[] arguments) {
+                        System.setErr(new java.io.PrintStream(System.err) {
+                            @Override
+                            public void write(byte[] line, int from, int length) {
+                                // A slow reader: main returns before the line is written.
+                                java.util.concurrent.locks.LockSupport.parkNanos(200_000_000);
+                                super.write(line, from, length);
+                            }
+                        });
                         org.slf4j.LoggerFactory.getLogger("early").info("fine");
                         org.slf4j.LoggerFactory.getLogger("early").warn("wrong");
                     }
