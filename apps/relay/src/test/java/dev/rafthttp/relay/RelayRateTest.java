@@ -108,8 +108,7 @@ class RelayRateTest {
             relay.membership().put(Relays.member(Relays.A, frontend, silent.url()));
             for (int i = 0; i <= FEW.strangers(); i++) {
                 clients.add(RawConnection.to(frontend).send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\nab"));
-                forwarded.add(silent.accept());
-                forwarded.get(i).head();
+                forwarded.add(nextRenewal(silent));
                 forwarded.get(i).bytes(2);
             }
 
@@ -119,6 +118,18 @@ class RelayRateTest {
         } finally {
             clients.forEach(RawConnection::close);
             forwarded.forEach(RawConnection::close);
+        }
+    }
+
+    /** Passes over probes, and over the spare connections that Jetty opens and closes unused. */
+    private static RawConnection nextRenewal(ScriptedOrigin origin) {
+        while (true) {
+            RawConnection connection = origin.accept();
+            if (connection.beginsWith("POST /leases ")) {
+                connection.head();
+                return connection;
+            }
+            connection.close();
         }
     }
 }
