@@ -1,10 +1,11 @@
-/** The half of the transport that dials: {@link dev.rafthttp.client.PeerManager}. */
+/** The half of the transport that dials: {@link dev.rafthttp.internal.client.PeerManager}. */
 module dev.rafthttp.client {
     requires transitive dev.rafthttp.core;
     requires org.eclipse.jetty.client;
     requires org.slf4j;
 
-    exports dev.rafthttp.client;
-    exports dev.rafthttp.jetty to
+    exports dev.rafthttp.internal.client to
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.jetty to
             dev.rafthttp.server;
 }

@@ -8,39 +8,32 @@ module dev.rafthttp.core {
     requires static jdk.management;
 
     exports dev.rafthttp;
-    exports dev.rafthttp.error;
-    exports dev.rafthttp.member;
-    exports dev.rafthttp.metrics;
     exports dev.rafthttp.raftpb;
-    exports dev.rafthttp.store;
+    exports dev.rafthttp.spi;
+    exports dev.rafthttp.spi.relay;
     exports dev.rafthttp.tls;
-    exports dev.rafthttp.codec to
+    exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.coupling to
+    exports dev.rafthttp.internal.config to
             dev.rafthttp.client,
             dev.rafthttp.server;
-    exports dev.rafthttp.inbound to
+    exports dev.rafthttp.internal.peer to
             dev.rafthttp.client,
             dev.rafthttp.server;
-    exports dev.rafthttp.ledger to
+    exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
             dev.rafthttp.server;
-    exports dev.rafthttp.outbound to
+    exports dev.rafthttp.internal.stats to
             dev.rafthttp.client,
             dev.rafthttp.server;
-    exports dev.rafthttp.peer to
-            dev.rafthttp.client,
-            dev.rafthttp.server;
-    exports dev.rafthttp.queue to
-            dev.rafthttp.client,
-            dev.rafthttp.server;
-    exports dev.rafthttp.runtime to
+    exports dev.rafthttp.internal.tls to
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.snapshot to
+    exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp;
 
+import dev.rafthttp.internal.config.TransportConfig;
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;

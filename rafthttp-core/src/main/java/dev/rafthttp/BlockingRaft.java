@@ -1,8 +1,6 @@
 package dev.rafthttp;
 
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;

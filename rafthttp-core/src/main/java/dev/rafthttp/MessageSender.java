@@ -1,8 +1,7 @@
 package dev.rafthttp;
 
-import dev.rafthttp.error.RaftTransportException;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.store.ArrivingDatabase;
+import dev.rafthttp.spi.ArrivingDatabase;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.member.MemberId;
 
 /**
  * Drops the messages to and from peers of a {@link RaftTransport}, without closing streams. For tests and maintenance.

@@ -1,7 +1,6 @@
 package dev.rafthttp;
 
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;

@@ -1,8 +1,6 @@
 package dev.rafthttp;
 
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.member.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

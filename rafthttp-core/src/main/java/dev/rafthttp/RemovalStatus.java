@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.member.MemberId;
 import java.time.Instant;
 
 /**

@@ -1,7 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.tls;
 
+import dev.rafthttp.internal.util.CertificateNames;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +52,7 @@ public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
     }
 
     /** Why a certificate of the trusted CA is not allowed, in words; empty if it is. */
-    Optional<String> refusal(X509Certificate certificate) {
+    public Optional<String> refusal(X509Certificate certificate) {
         if (!commonNames.isEmpty()) {
             Optional<String> name = CertificateNames.commonName(certificate);
             return name.filter(commonNames::contains).isPresent()

@@ -1,5 +1,8 @@
 package dev.rafthttp.tls;
 
+import dev.rafthttp.internal.tls.TlsMistake;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsFilesException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +41,7 @@ public record PeerTls(
     public static final Duration USUAL_RENEWAL = Duration.ofMinutes(1);
 
     /**
-     * Checks that the values fit together. {@link #errors} checks the files.
+     * Checks that the values fit together. The files are checked when the transport is built.
      *
      * @throws IllegalArgumentException if peers that dial must have a certificate, but there is no trusted CA file; or
      *     if only some certificates are allowed, but peers that dial need none; or if the time to renew streams is
@@ -148,15 +151,5 @@ public record PeerTls(
      */
     public Duration renewalStep() {
         return renewal.dividedBy(8);
-    }
-
-    /** Reads the files and returns everything that is wrong with them now; empty if they can be used. */
-    public List<TlsMistake> errors() {
-        try {
-            TlsMaterial.load(this);
-            return List.of();
-        } catch (TlsFilesException e) {
-            return e.errors();
-        }
     }
 }

@@ -1,4 +1,4 @@
-/** The files of peer TLS: which they are, what is wrong with them, and what is made of them. */
+/** The options of peer TLS. */
 @NullMarked
 package dev.rafthttp.tls;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.util.List;

@@ -3,10 +3,10 @@ package dev.rafthttp.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.testkit.Checkout;

@@ -3,11 +3,11 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotReceiver;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.GeneratedData;

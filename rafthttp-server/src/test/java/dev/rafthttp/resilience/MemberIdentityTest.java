@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.Protocol;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -41,8 +41,8 @@ class MemberIdentityTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String REFUSED = "HTTP/1.1 412 Precondition Failed";
 
-    private final LogLines refusals = LogLines.named("dev.rafthttp.server.ClusterGuard");
-    private final LogLines dials = LogLines.named("dev.rafthttp.client.StreamDialer");
+    private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
     private final TestCa ca = new TestCa("ca");
     private final Queue<Message> received = new ConcurrentLinkedQueue<>();
     private final List<TestMember> members = new ArrayList<>();

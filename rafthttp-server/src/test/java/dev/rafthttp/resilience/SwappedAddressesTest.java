@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.error.ClusterMismatchException;
-import dev.rafthttp.member.Dialect;
+import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.ByteArrayInputStream;

@@ -6,14 +6,14 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.StreamType;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
-import dev.rafthttp.member.Dialect;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,10 +40,10 @@ class TlsRotationIT {
     /** A short time, so that a test can rotate often. */
     private static final Duration RENEWAL = Duration.ofMillis(400);
 
-    private final LogLines closed = LogLines.named("dev.rafthttp.jetty.TrustSweep");
-    private final LogLines reloads = LogLines.named("dev.rafthttp.runtime.TlsReloader");
-    private final LogLines streams = LogLines.named("dev.rafthttp.client.StreamDialer");
-    private final LogLines refusals = LogLines.named("dev.rafthttp.server");
+    private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
+    private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
+    private final LogLines streams = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+    private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server");
     private final SteadyLoad load = new SteadyLoad();
     private final TestCa ca = new TestCa("ca");
     private final List<TestMember> members = new ArrayList<>();

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.member.Dialect;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    private final LogLines refusals = LogLines.named("dev.rafthttp.server.ClusterGuard");
-    private final LogLines streams = LogLines.named("dev.rafthttp.server.ServletStreamRequest");
+    private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines streams = LogLines.named("dev.rafthttp.internal.server.ServletStreamRequest");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
     // Their hosts and URLs are the same.
     private final TestMember one = second("http://10.0.0.2:2380");

@@ -6,7 +6,7 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;

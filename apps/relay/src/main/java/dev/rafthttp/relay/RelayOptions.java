@@ -5,7 +5,7 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
-import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.runtime.TokenFile;
+import dev.rafthttp.internal.util.TokenFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;

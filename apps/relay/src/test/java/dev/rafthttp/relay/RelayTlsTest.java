@@ -8,14 +8,14 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.Lane;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
@@ -25,7 +25,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -54,7 +54,7 @@ class RelayTlsTest {
     private final URI frontendOfA = secureUrl();
     private final URI frontendOfB = secureUrl();
     private final RecordingCallback inboxOfB = new RecordingCallback();
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.server.connector.RefusedHandshakes");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
 
     @TempDir
     private Path folder;

@@ -9,7 +9,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.traffic.DirectionCounts;
-import dev.rafthttp.server.connector.SnapshotSlots;
+import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;

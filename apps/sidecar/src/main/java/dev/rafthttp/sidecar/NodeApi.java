@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.Protocol;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.BodyType;

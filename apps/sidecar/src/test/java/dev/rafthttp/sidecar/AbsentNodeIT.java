@@ -5,13 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
-import dev.rafthttp.Protocol;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;

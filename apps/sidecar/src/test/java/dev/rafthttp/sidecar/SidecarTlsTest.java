@@ -9,7 +9,7 @@ import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -33,10 +33,10 @@ class SidecarTlsTest extends SidecarFixture {
     private final TestCa ca = new TestCa("ca");
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
-    private final LogLines handshakes = LogLines.named("dev.rafthttp.server.connector.RefusedHandshakes");
-    private final LogLines dials = LogLines.named("dev.rafthttp.client.StreamDialer");
-    private final LogLines lost = LogLines.named("dev.rafthttp.peer.Peer");
-    private final LogLines reloads = LogLines.named("dev.rafthttp.runtime.TlsReloader");
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+    private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
+    private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private PeerTls filesA;
 
     @BeforeEach

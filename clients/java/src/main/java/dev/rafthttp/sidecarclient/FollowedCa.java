@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.tls.TrustedCa;
+import dev.rafthttp.internal.tls.TrustedCa;
 import java.io.IOException;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;

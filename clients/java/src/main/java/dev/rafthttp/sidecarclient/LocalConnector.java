@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.runtime.SelfConnection;
+import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SocketChannel;

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.runtime.Backoff;
+import dev.rafthttp.internal.util.Backoff;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.internal.util.UrlHost;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

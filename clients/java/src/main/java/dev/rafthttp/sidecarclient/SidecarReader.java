@@ -1,10 +1,10 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.codec.FrameDecoder;
-import dev.rafthttp.codec.FrameLimits;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.raftpb.Message;
 import java.io.EOFException;
 import java.io.IOException;

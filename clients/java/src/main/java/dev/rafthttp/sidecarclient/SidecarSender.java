@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.codec.FrameBuffer;
-import dev.rafthttp.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,14 +2,14 @@ package dev.rafthttp.kvstore;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.demo.DemoCommand;
 import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.node.NodeCommand;
-import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.PrintStream;
 import java.util.List;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.MemoryNetwork;
-import dev.rafthttp.member.ClusterIdentity;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
-import dev.rafthttp.store.FolderLock;
+import dev.rafthttp.internal.store.FolderLock;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;

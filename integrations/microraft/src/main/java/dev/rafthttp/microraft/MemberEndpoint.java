@@ -1,6 +1,6 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import io.microraft.RaftEndpoint;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package dev.rafthttp.safety;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;

@@ -2,12 +2,12 @@ package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.bench.load.MsgApps;
-import dev.rafthttp.codec.FrameBuffer;
-import dev.rafthttp.codec.FrameDecoder;
-import dev.rafthttp.codec.FrameLimits;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.codec.MsgAppV2Decoder;
-import dev.rafthttp.codec.MsgAppV2Encoder;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

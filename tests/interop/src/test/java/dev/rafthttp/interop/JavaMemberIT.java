@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.interop.follower.EmbeddedFollower;
 import dev.rafthttp.interop.follower.Founders;
-import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.interop.follower.EmbeddedFollower;
 import dev.rafthttp.interop.follower.Founders;
-import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;

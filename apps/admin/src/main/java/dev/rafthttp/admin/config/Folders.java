@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.store.FolderInUseException;
-import dev.rafthttp.store.FolderLock;
+import dev.rafthttp.FolderInUseException;
+import dev.rafthttp.internal.store.FolderLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

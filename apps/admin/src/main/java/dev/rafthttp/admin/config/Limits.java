@@ -2,7 +2,7 @@ package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import java.time.Duration;
 import java.util.Optional;
 

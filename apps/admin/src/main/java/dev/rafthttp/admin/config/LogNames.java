@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.MatchResult;

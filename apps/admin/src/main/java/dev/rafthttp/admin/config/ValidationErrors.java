@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.runtime.LogText;
+import dev.rafthttp.internal.util.LogText;
 import java.util.ArrayList;
 import java.util.List;
 

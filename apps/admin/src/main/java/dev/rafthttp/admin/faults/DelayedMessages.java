@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.codec.DecodedSize;
+import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;

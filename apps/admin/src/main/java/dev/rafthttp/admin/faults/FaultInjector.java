@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;

@@ -1,13 +1,13 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.member.UrlHost;
-import dev.rafthttp.runtime.TokenFile;
-import dev.rafthttp.server.connector.ReadyConnector;
-import dev.rafthttp.server.connector.Visitors;
+import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.internal.server.connector.ReadyConnector;
+import dev.rafthttp.internal.server.connector.Visitors;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsFilesException;
+import dev.rafthttp.internal.tls.TlsFilesException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

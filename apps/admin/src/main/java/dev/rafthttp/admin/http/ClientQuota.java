@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.server.connector.Visitors;
+import dev.rafthttp.internal.server.connector.Visitors;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.runtime.Failures;
-import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.json.Documents;
 import java.util.List;

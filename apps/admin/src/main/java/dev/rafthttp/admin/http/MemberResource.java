@@ -2,7 +2,7 @@ package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.regex.Pattern;
 
 /**

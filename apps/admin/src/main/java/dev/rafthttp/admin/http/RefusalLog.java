@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.runtime.LogLimiter;
-import dev.rafthttp.server.connector.Visitors;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.server.connector.Visitors;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.RestOfBody;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;

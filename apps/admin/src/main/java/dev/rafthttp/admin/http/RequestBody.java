@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.jetty.ContentReader;
-import dev.rafthttp.runtime.Handover;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.util.Handover;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.server.connector.ReadyConnector;
+import dev.rafthttp.internal.server.connector.ReadyConnector;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;

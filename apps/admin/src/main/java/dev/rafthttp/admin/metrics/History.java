@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.metrics;
 
-import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.internal.util.LogLimiter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;

@@ -2,8 +2,8 @@ package dev.rafthttp.admin.state;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;

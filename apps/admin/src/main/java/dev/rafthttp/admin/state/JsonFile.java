@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.StrictJson;
-import dev.rafthttp.store.SafeFiles;
+import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

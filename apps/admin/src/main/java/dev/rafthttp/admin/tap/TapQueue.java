@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
-import dev.rafthttp.codec.DecodedSize;
+import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

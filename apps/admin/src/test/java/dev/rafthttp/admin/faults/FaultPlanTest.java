@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.Lane;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

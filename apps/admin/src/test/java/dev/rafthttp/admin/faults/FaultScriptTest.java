@@ -3,7 +3,7 @@ package dev.rafthttp.admin.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

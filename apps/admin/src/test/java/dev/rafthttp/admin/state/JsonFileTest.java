@@ -3,8 +3,8 @@ package dev.rafthttp.admin.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

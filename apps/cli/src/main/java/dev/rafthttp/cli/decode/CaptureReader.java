@@ -1,8 +1,8 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.codec.FrameDecoder;
-import dev.rafthttp.error.CorruptFrameException;
-import dev.rafthttp.error.FrameTooLargeException;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -19,8 +19,8 @@ final class FirstFrame {
      * frame, the decoder is not at a frame's boundary afterwards.
      *
      * @param decoder a new decoder of the message stream
-     * @throws dev.rafthttp.error.CorruptFrameException if the frame is not a message
-     * @throws dev.rafthttp.error.FrameTooLargeException if the frame announces a size above the decoder's limit
+     * @throws dev.rafthttp.CorruptFrameException if the frame is not a message
+     * @throws dev.rafthttp.FrameTooLargeException if the frame announces a size above the decoder's limit
      */
     static void read(InputStream in, FrameDecoder decoder, FrameDecoder.FrameSink sink) throws IOException {
         byte[] length = in.readNBytes(Long.BYTES);

@@ -4,7 +4,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.admin.config.Version;
-import dev.rafthttp.runtime.LogText;
+import dev.rafthttp.internal.util.LogText;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

@@ -2,9 +2,9 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.ClusterIdentity;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;

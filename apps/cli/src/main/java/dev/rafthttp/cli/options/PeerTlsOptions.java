@@ -1,12 +1,13 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsFile;
-import dev.rafthttp.tls.TlsMistake;
+import dev.rafthttp.internal.tls.TlsFile;
+import dev.rafthttp.internal.tls.TlsMistake;
 import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
 import java.net.URI;
@@ -162,7 +163,7 @@ public final class PeerTlsOptions {
                 binding,
                 protocol,
                 within);
-        tls.errors().forEach(error -> add(error, errors));
+        TlsMaterial.errorsIn(tls).forEach(error -> add(error, errors));
         return Optional.of(tls);
     }
 

@@ -3,7 +3,7 @@ package dev.rafthttp.cli.trace;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package dev.rafthttp.cli.decode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.codec.FrameLimits;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

@@ -8,11 +8,11 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import com.google.gson.JsonParser;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
@@ -107,9 +107,9 @@ class LogNamesTest {
                 TransportConfig.builder(LOCAL, new ClusterId(0xc1)).build();
         JettyRaftTransport transport =
                 JettyRaftTransport.builder(config, raft).listen("127.0.0.1", 0).build();
-        try (LogLines dialer = LogLines.named("dev.rafthttp.client.StreamDialer");
-                LogLines guard = LogLines.named("dev.rafthttp.server.ClusterGuard");
-                LogLines drops = LogLines.named("dev.rafthttp.ledger.DropLog")) {
+        try (LogLines dialer = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+                LogLines guard = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+                LogLines drops = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
             transport.addPeer(PEER, List.of(FreeUrls.next()));
             transport.start();
             URI stream = transport.urls().get(0).resolve("/raft/stream/message/b2");

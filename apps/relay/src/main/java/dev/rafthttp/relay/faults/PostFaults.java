@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.faults;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 
 /** The faults that are made on purpose in what is posted to a member proxy. Any thread. */

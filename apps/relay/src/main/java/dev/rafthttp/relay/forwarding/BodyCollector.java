@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.error.NoRoomException;
-import dev.rafthttp.jetty.BodyPace;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.NoRoomException;
+import dev.rafthttp.internal.jetty.BodyPace;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Content;

@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.Protocol;
-import dev.rafthttp.peer.Refusal;
-import dev.rafthttp.runtime.LogText;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.LogText;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.RestOfBody;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.http.HttpHeader;

@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.Protocol;
-import dev.rafthttp.peer.ClusterCheck;
-import dev.rafthttp.peer.Refusal;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.protocol.Refusal;
 import java.util.List;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpFields;

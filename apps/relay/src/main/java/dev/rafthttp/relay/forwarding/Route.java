@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.peer.Refusal;
+import dev.rafthttp.internal.protocol.Refusal;
 import java.util.Optional;
 
 /**

@@ -1,10 +1,10 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.error.NoRoomException;
-import dev.rafthttp.jetty.BodyPace;
-import dev.rafthttp.peer.Refusal;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.NoRoomException;
+import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.protocol.Refusal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.coupling.StreamCoupler.StreamRequest;
-import dev.rafthttp.error.PeerUnreachableException;
-import dev.rafthttp.error.RaftTransportException;
-import dev.rafthttp.error.Reopening;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.spi.Reopening;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

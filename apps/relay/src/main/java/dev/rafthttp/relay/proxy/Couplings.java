@@ -1,13 +1,13 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.StreamType;
-import dev.rafthttp.coupling.StreamControl;
-import dev.rafthttp.coupling.StreamCoupler;
-import dev.rafthttp.error.PeerUnreachableException;
-import dev.rafthttp.error.RaftTransportException;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -2,12 +2,12 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.jetty.Selectors;
-import dev.rafthttp.member.UrlHost;
+import dev.rafthttp.internal.jetty.Selectors;
+import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.relay.forwarding.Forwarder;
-import dev.rafthttp.runtime.TlsReloader;
-import dev.rafthttp.server.PlainErrors;
-import dev.rafthttp.server.connector.PeerConnectors;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.server.PlainErrors;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;

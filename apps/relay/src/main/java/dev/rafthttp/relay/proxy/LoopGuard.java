@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.runtime.LogLimiter;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.LogLimiter;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;

@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.Dialect;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;

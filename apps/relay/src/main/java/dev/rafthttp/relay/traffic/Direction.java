@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.traffic;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 
 /** From one member to another. */
 public record Direction(MemberId from, MemberId to) {}

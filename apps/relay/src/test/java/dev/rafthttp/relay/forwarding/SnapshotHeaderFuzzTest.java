@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.jetty.BodyPace;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.BodyPace;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.testkit.Pieces;

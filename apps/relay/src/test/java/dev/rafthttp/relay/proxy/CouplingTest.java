@@ -2,13 +2,13 @@ package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.StreamType;
-import dev.rafthttp.coupling.StreamCoupler.StreamRequest;
-import dev.rafthttp.error.PeerUnreachableException;
-import dev.rafthttp.error.RaftTransportException;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.error.Reopening;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.fixture.Relays;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -2,16 +2,16 @@ package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.StreamType;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.coupling.StreamControl;
-import dev.rafthttp.coupling.StreamCoupler;
-import dev.rafthttp.coupling.StreamCoupler.Direction;
-import dev.rafthttp.coupling.StreamCoupler.StreamRequest;
-import dev.rafthttp.error.PeerUnreachableException;
-import dev.rafthttp.error.RaftTransportException;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.member.ServerVersion;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.fixture.Relays;
 import java.net.URI;

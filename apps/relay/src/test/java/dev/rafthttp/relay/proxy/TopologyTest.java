@@ -2,7 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.member.Dialect;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.relay.fixture.Relays;
 import java.net.URI;
 import java.util.List;

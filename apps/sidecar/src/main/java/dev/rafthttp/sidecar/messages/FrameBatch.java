@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.codec.FrameBuffer;
-import dev.rafthttp.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
-import dev.rafthttp.codec.FrameLimits;
+import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.Map;
 import java.util.Optional;
 

@@ -2,13 +2,13 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.StreamType;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
-import dev.rafthttp.coupling.StreamControl;
-import dev.rafthttp.coupling.StreamCoupler.Direction;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;

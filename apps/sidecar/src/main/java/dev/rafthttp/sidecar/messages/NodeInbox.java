@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.codec.DecodedSize;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.queue.SendQueue.MessageClass;
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.admin.http.ConnectionWatch;
-import dev.rafthttp.runtime.Handover;
+import dev.rafthttp.internal.util.Handover;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;

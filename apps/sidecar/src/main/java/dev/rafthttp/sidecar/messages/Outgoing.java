@@ -2,12 +2,12 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.codec.FrameLimits;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.codec.MessageDecoder;
-import dev.rafthttp.coupling.StreamControl;
-import dev.rafthttp.inbound.MessageRules;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
 import org.jspecify.annotations.Nullable;

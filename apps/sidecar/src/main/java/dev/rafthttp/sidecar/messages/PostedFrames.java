@@ -2,11 +2,11 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.admin.http.RequestBody;
-import dev.rafthttp.codec.FrameDecoder;
-import dev.rafthttp.codec.MessageDecoder;
-import dev.rafthttp.error.CorruptFrameException;
-import dev.rafthttp.error.FrameTooLargeException;
-import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;

@@ -4,7 +4,7 @@ import dev.rafthttp.HeapLimits;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar.peers;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotReceiver;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.store.FileSnapshotStore;
-import dev.rafthttp.store.SnapshotStoreException;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotStoreException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventPages;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

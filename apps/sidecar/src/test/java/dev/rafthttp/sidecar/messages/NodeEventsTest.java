@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

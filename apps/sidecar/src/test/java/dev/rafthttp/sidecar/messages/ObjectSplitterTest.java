@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.admin.http.RefusedRequestException;
-import dev.rafthttp.codec.MemoryBudget;
-import dev.rafthttp.error.NoRoomException;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.NoRoomException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

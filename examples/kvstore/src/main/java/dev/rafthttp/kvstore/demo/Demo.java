@@ -10,7 +10,7 @@ import dev.rafthttp.kvstore.kv.Replica;
 import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,14 +2,14 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.admin.dashboard.ClusterDashboard;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.TransportMetrics;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.net.URI;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package dev.rafthttp.kvstore.kv;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import io.microraft.RaftEndpoint;
 import io.microraft.exception.IndeterminateStateException;

@@ -1,7 +1,7 @@
 package dev.rafthttp.kvstore.kv;
 
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import io.microraft.RaftEndpoint;
 import java.util.Collection;

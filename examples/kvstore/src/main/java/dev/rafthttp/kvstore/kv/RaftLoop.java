@@ -1,6 +1,6 @@
 package dev.rafthttp.kvstore.kv;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import io.microraft.executor.RaftNodeExecutor;
 import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

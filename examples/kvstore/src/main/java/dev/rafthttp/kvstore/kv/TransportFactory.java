@@ -2,8 +2,8 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.TransportConfig;
-import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.spi.TransportMetrics;
 
 /** Makes the transports of the demo's members. */
 @FunctionalInterface

@@ -1,8 +1,8 @@
 package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.jetty.ContentReader;
-import dev.rafthttp.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.jetty.RestOfBody;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;

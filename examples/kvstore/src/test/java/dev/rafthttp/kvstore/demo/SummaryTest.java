@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.kvstore.kv.Replica;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

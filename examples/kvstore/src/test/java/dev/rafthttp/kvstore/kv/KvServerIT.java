@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;

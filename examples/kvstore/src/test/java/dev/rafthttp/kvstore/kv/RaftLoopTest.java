@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.testkit.LogLines;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

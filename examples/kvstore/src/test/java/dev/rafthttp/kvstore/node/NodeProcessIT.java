@@ -18,7 +18,7 @@ import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
-import dev.rafthttp.tls.TrustedCa;
+import dev.rafthttp.internal.tls.TrustedCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

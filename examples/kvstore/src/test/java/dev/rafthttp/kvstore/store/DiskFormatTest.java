@@ -2,7 +2,7 @@ package dev.rafthttp.kvstore.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.microraft.fixture.TextOperations;
 import io.microraft.model.RaftModelFactory;

@@ -1,7 +1,7 @@
 package dev.rafthttp.metrics.export;
 
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.metrics.export.TransportCounts.Counted;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;

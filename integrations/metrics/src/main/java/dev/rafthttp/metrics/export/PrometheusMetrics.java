@@ -1,7 +1,7 @@
 package dev.rafthttp.metrics.export;
 
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.TransportMetrics;
 import io.prometheus.metrics.model.registry.MetricType;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.metrics.PeerMetrics;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.PeerMetrics;
 import dev.rafthttp.raftpb.MessageType;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.TimeUnit;

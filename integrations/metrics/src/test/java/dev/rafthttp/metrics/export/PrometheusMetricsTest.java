@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.member.MemberId;
-import dev.rafthttp.metrics.PeerMetrics;
-import dev.rafthttp.metrics.TransportMetrics;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.PeerMetrics;
+import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.raftpb.MessageType;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;

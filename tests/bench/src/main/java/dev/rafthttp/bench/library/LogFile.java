@@ -2,7 +2,7 @@ package dev.rafthttp.bench.library;
 
 import dev.rafthttp.kvstore.kv.KvOperations;
 import dev.rafthttp.kvstore.store.MemberDisk;
-import dev.rafthttp.member.ClusterId;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.RaftpbMapping;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.LogEntry;

@@ -1,7 +1,7 @@
 package dev.rafthttp.bench.library;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.kv.TransportLink;
 import dev.rafthttp.transport.JettyRaftTransport;

@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.link;
 
-import dev.rafthttp.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.raftpb.Message;
 import java.util.function.Consumer;
 

@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.link;
 
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.util.List;
 

@@ -2,10 +2,10 @@ package dev.rafthttp.bench.link;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.TransportConfig;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;

@@ -17,6 +17,6 @@ class ModulePathTest {
         Module core = RaftTransport.class.getModule();
 
         assertEquals("dev.rafthttp.core", core.getName());
-        assertFalse(core.isExported("dev.rafthttp.outbound", getClass().getModule()));
+        assertFalse(core.isExported("dev.rafthttp.internal.peer", getClass().getModule()));
     }
 }

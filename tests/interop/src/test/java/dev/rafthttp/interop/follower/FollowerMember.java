@@ -2,8 +2,8 @@ package dev.rafthttp.interop.follower;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.error.RemovedMemberException;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.rafthttp.interop.follower;
 
-import dev.rafthttp.member.ClusterId;
-import dev.rafthttp.member.ClusterIdentity;
-import dev.rafthttp.member.MemberId;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

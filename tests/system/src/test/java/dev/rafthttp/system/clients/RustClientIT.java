@@ -11,7 +11,7 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,0 +1,346 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.IncompatibleVersionException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.internal.peer.InboundStream;
+import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.util.Failures;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.eclipse.jetty.client.Connection;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpScheme;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * One stream of etcd's dialect, from the dial to the end: a {@code GET}, whose response carries the peer's messages to
+ * this member; the dialling half of etcd's {@code streamReader}.
+ *
+ * <p>Jetty's threads call it, one at a time for the response. It does not hold them: until Raft has taken a message,
+ * nothing more of the response is read.
+ */
+final class PullStream implements DialledStream, InboundStream, ContentReader.Sink {
+    private static final Logger LOG = LoggerFactory.getLogger(PullStream.class);
+
+    private final PeerEnvironment environment;
+    private final Peer peer;
+    private final StreamType type;
+    private final URI url;
+    private final Listener listener;
+    private final CompletionStage<Void> turn;
+    private final AnswerText refusal = new AnswerText();
+    private final AtomicBoolean ended = new AtomicBoolean();
+    private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
+    private final AbortableRequest request;
+    private volatile @Nullable StreamReceiver accepted;
+    private volatile @Nullable ContentReader reader;
+    private Content.@Nullable Source reply;
+
+    /** Belongs to the thread that reads. */
+    private long bytesUntilRenewal;
+
+    /** Whether the peer has answered that it writes the stream. */
+    private volatile boolean granted;
+
+    /** Whether the response is complete. The connection is then Jetty's again, and may carry another exchange. */
+    private volatile boolean whole;
+
+    /**
+     * @param turn completed when the stream before this one has ended. Nothing of the response is read before. The peer
+     *     ends that stream when it has accepted this one
+     */
+    PullStream(
+            HttpClient http,
+            RequestHeaders headers,
+            PeerEnvironment environment,
+            Peer peer,
+            StreamType type,
+            Listener listener,
+            CompletionStage<Void> turn) {
+        this.environment = environment;
+        this.peer = peer;
+        this.type = type;
+        this.url = peer.urls().pick();
+        this.listener = listener;
+        this.turn = turn;
+        this.bytesUntilRenewal = HttpScheme.HTTPS.is(url.getScheme()) ? KeyLimit.BYTES / 4 : Long.MAX_VALUE;
+        request = new AbortableRequest(http.newRequest(url)
+                .tag(peer.id())
+                .path(Protocol.pullPath(type, environment.config().memberId()))
+                .headers(headers)
+                .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
+                // The receiver limits silence, and only while it is ready to read.
+                .idleTimeout(0, TimeUnit.MILLISECONDS)
+                .onResponseHeaders(this::answered)
+                .onResponseContentSource(this::read));
+    }
+
+    @Override
+    public URI url() {
+        return url;
+    }
+
+    @Override
+    public void open() {
+        request.send(this::ended);
+    }
+
+    @Override
+    public void dialTimedOut(long timeoutMillis) {
+        if (!granted && !ended.get()) {
+            close(new PeerUnreachableException(
+                    "peer " + peer.id() + " at " + url + " did not answer within " + timeoutMillis + " ms"));
+        }
+    }
+
+    private void answered(Response response) {
+        // After a refusal the name must be looked up again. After a stream, its bytes count towards the key limit.
+        AnyHostClient.closeAfter(response);
+        if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
+            return;
+        }
+        ClusterId cluster = environment.config().clusterId();
+        if (!RefusedAnswer.isSuccess(cluster, response, HttpStatus.OK_200)) {
+            close(RefusedAnswer.ofStream(cluster, peer.id(), url, response, ""));
+            return;
+        }
+        try {
+            environment.coupler().versionAnnounced(peer.id(), checkedVersion(response.getHeaders()));
+            granted = true;
+        } catch (RaftTransportException e) {
+            close(e);
+        }
+    }
+
+    /** Begins to take the stream. */
+    private void accept() {
+        if (!granted || closeCause.get() != null) {
+            return;
+        }
+        try {
+            StreamReceiver receiver =
+                    peer.accept(type, this, environment.config().readTimeout());
+            accepted = receiver;
+            Throwable closed = closeCause.get();
+            if (closed != null) {
+                receiver.close(closed);
+                return;
+            }
+            peer.streamLine(type)
+                    .ifPresent(
+                            end -> LOG.info("peer {} at {} sends its {} stream{}", peer.id(), url, type.label(), end));
+            receiver.begin();
+            listener.opened();
+        } catch (RaftTransportException e) {
+            close(e);
+        } catch (RuntimeException | Error e) {
+            // Jetty ignores what is thrown here, and would leave the stream open.
+            LOG.error(
+                    "the {} stream from peer {} at {} failed with an unexpected error",
+                    type.label(),
+                    peer.id(),
+                    url,
+                    e);
+            close(e);
+        }
+    }
+
+    private ServerVersion checkedVersion(HttpFields reply) {
+        String text = reply.get(Protocol.SERVER_VERSION);
+        ServerVersion theirs;
+        try {
+            theirs = ClusterCheck.version(text);
+        } catch (IllegalArgumentException e) {
+            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " answers with version \""
+                    + text + "\", which is not major.minor.patch");
+        }
+        ServerVersion minimum = environment.config().minClusterVersion();
+        if (theirs.isBefore(minimum)) {
+            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " has version " + theirs
+                    + ", below this member's minimum " + minimum);
+        }
+        return theirs;
+    }
+
+    private void read(Response response, Content.Source content) {
+        reply = content;
+        ContentReader begun = ContentReader.ofResponse(content, environment.executor(), this);
+        reader = begun;
+        turn.whenComplete((ended, failure) -> {
+            accept();
+            begun.start();
+        });
+    }
+
+    @Override
+    public boolean bytes(ByteBuffer arrived) {
+        StreamReceiver receiver = accepted;
+        if (receiver == null) {
+            // The response is a refusal, or the dial was given up before it.
+            refusal.add(arrived);
+            return true;
+        }
+        try {
+            int before = arrived.remaining();
+            boolean goesOn = receiver.receive(arrived);
+            count(before - arrived.remaining());
+            return goesOn;
+        } catch (RuntimeException | Error e) {
+            closeBy(e);
+            throw e;
+        }
+    }
+
+    private void count(int bytes) {
+        bytesUntilRenewal -= bytes;
+        if (bytesUntilRenewal <= 0) {
+            // If this renewal fails, there are several more tries.
+            bytesUntilRenewal = KeyLimit.BYTES / 16;
+            listener.nearKeyLimit();
+        }
+    }
+
+    @Override
+    public int dueBytes(int arriving) {
+        StreamReceiver receiver = accepted;
+        return receiver == null ? 0 : receiver.dueBytes(arriving);
+    }
+
+    @Override
+    public void end() {
+        whole = true;
+        StreamReceiver receiver = accepted;
+        try {
+            if (receiver != null) {
+                receiver.end();
+            }
+        } catch (RuntimeException | Error e) {
+            closeBy(e);
+            throw e;
+        }
+    }
+
+    private void closeBy(Throwable cause) {
+        if (!(cause instanceof RaftTransportException)) {
+            LOG.error(
+                    "the {} stream from peer {} at {} failed with an unexpected error",
+                    type.label(),
+                    peer.id(),
+                    url,
+                    cause);
+        }
+        close(cause);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        Content.Source content = reply;
+        if (content != null) {
+            content.fail(cause);
+        }
+    }
+
+    @Override
+    public void resume() {
+        ContentReader begun = reader;
+        if (begun != null) {
+            begun.resume();
+        }
+    }
+
+    private void ended(Result result) {
+        if (!ended.compareAndSet(false, true)) {
+            return;
+        }
+        Throwable cause = closeCause.get();
+        StreamReceiver receiver = accepted;
+        if (receiver == null) {
+            listener.refused(
+                    url,
+                    cause instanceof RaftTransportException ours
+                            ? ours
+                            : RefusedAnswer.ofStream(
+                                    environment.config().clusterId(), peer.id(), url, result, refusal));
+            return;
+        }
+        Throwable end = cause == null ? endOf(result) : cause;
+        boolean isBroken = end instanceof CorruptFrameException || end instanceof FrameTooLargeException;
+        peer.streamLine(type)
+                .ifPresent(more -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
+                        .log(
+                                "lost the {} stream from peer {} at {}: {}{}",
+                                type.label(),
+                                peer.id(),
+                                url,
+                                end.getMessage(),
+                                more));
+        try {
+            receiver.close(end);
+        } finally {
+            listener.lost();
+        }
+    }
+
+    private Throwable endOf(Result result) {
+        if (listener.hasSuccessor()) {
+            return new Reopening();
+        }
+        Throwable failure = result.getFailure();
+        return failure == null
+                ? new PeerUnreachableException("the peer ended the stream")
+                : new PeerUnreachableException("the connection was lost: " + Failures.brief(failure), failure);
+    }
+
+    @Override
+    public void close(Throwable cause) {
+        if (closeCause.compareAndSet(null, cause)) {
+            StreamReceiver receiver = accepted;
+            if (receiver != null) {
+                receiver.close(cause);
+            }
+            request.abort(cause);
+            closeConnection();
+        }
+    }
+
+    /** An abort closes the connection only after the read that is under way; docs/adr/0004. */
+    private void closeConnection() {
+        Connection connection = request.request().getConnection();
+        if (connection != null && !whole) {
+            connection.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        Throwable cause = closeCause.get();
+        StreamReceiver receiver = accepted;
+        return "pull stream from " + url + (receiver == null ? ", dialled" : ", " + receiver)
+                + (cause == null ? "" : ", closed: " + cause.getMessage());
+    }
+}

@@ -1,0 +1,208 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.peer.OutboundStream;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.util.Failures;
+import java.net.URI;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpHeaderValue;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One stream of the push dialect, from the dial to the end. This member's frames are the request's body, the peer's
+ * acknowledgements are the response's body.
+ *
+ * <p>Jetty's threads call it, one at a time for the response. The lane's writer writes to its {@link DirectBody}. It ends exactly once.
+ */
+final class PushStream implements DialledStream {
+    private static final Logger LOG = LoggerFactory.getLogger(PushStream.class);
+
+    private final PeerEnvironment environment;
+    private final Peer peer;
+    private final StreamType type;
+    private final URI url;
+    private final Listener listener;
+    private final AnswerText refusal = new AnswerText();
+    private final DirectBody body;
+    private final AtomicBoolean ended = new AtomicBoolean();
+    private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
+    private final AbortableRequest request;
+    private volatile @Nullable OutboundStream attached;
+
+    /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
+    private @Nullable AcknowledgementReader acknowledgements;
+
+    PushStream(
+            HttpClient http,
+            RequestHeaders headers,
+            PeerEnvironment environment,
+            Peer peer,
+            StreamType type,
+            Listener listener) {
+        this.environment = environment;
+        this.peer = peer;
+        this.type = type;
+        this.url = peer.urls().pick();
+        this.listener = listener;
+        String path = type == StreamType.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
+
+        Request post = http.newRequest(url);
+        body = new DirectBody(post, this::close);
+        request = new AbortableRequest(post.tag(peer.id())
+                .method(HttpMethod.POST)
+                .path(path)
+                .headers(headers)
+                .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
+                        .put(Protocol.EXTENSIONS, Protocol.FULL_ACKS)
+                        .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
+                // Missing acknowledgements end a silent stream, not a timeout of the connection.
+                .idleTimeout(0, TimeUnit.MILLISECONDS)
+                .body(body)
+                .onResponseHeaders(this::answered)
+                .onResponseContent((response, content) -> {
+                    if (acknowledgements != null) {
+                        acknowledgements.read(content);
+                    } else {
+                        refusal.add(content);
+                    }
+                })
+                .onResponseSuccess(this::answerEnded));
+    }
+
+    @Override
+    public URI url() {
+        return url;
+    }
+
+    @Override
+    public void open() {
+        request.send(this::ended);
+    }
+
+    @Override
+    public void dialTimedOut(long timeoutMillis) {
+        if (attached == null && !ended.get()) {
+            close(new PeerUnreachableException(
+                    "peer " + peer.id() + " at " + url + " did not accept within " + timeoutMillis + " ms"));
+        }
+    }
+
+    private void answered(Response response) {
+        RefusedAnswer.closeUnlessSuccess(environment.config().clusterId(), response, HttpStatus.OK_200);
+        if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
+            return;
+        }
+        ClusterId cluster = environment.config().clusterId();
+        if (!RefusedAnswer.isSuccess(cluster, response, HttpStatus.OK_200)) {
+            close(RefusedAnswer.ofStream(cluster, peer.id(), url, response, ""));
+            return;
+        }
+        noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
+        OutboundStream stream = peer.attach(type, body, true);
+        attached = stream;
+        acknowledgements = new AcknowledgementReader(
+                response.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS), stream::acknowledged);
+        Throwable cause = closeCause.get();
+        if (cause == null) {
+            listener.opened();
+        } else {
+            close(cause);
+        }
+    }
+
+    private void noteVersion(@Nullable String announced) {
+        try {
+            if (announced != null) {
+                environment.coupler().versionAnnounced(peer.id(), ServerVersion.parse(announced));
+            }
+        } catch (IllegalArgumentException malformed) {
+            LOG.debug("peer {} at {} accepts a stream with a malformed version", peer.id(), url, malformed);
+        }
+    }
+
+    /**
+     * The peer ended its response: a refusal is complete, or the peer ends the stream, perhaps because we have finished
+     * it.
+     */
+    private void answerEnded(Response response) {
+        if (response.getStatus() == HttpStatus.OK_200) {
+            OutboundStream stream = attached;
+            if (stream == null || !stream.answerEnded()) {
+                close(new PeerUnreachableException("peer " + peer.id() + " ended the stream"));
+            }
+            return;
+        }
+        // If the peer has answered 100 Continue before, the exchange waits for the rest of our
+        // body, which does not come.
+        close(RefusedAnswer.ofStream(environment.config().clusterId(), peer.id(), url, response, refusal.toString()));
+    }
+
+    private void ended(Result result) {
+        if (!ended.compareAndSet(false, true)) {
+            return;
+        }
+        OutboundStream stream = attached;
+        if (stream != null) {
+            Throwable failure = result.getFailure();
+            try {
+                stream.close(
+                        new PeerUnreachableException("the connection was lost: " + Failures.brief(failure), failure));
+            } finally {
+                listener.lost();
+            }
+            return;
+        }
+        listener.refused(
+                url,
+                closeCause.get() instanceof RaftTransportException ours
+                        ? ours
+                        : RefusedAnswer.ofStream(environment.config().clusterId(), peer.id(), url, result, refusal));
+    }
+
+    /**
+     * Lets the peer take what is under way, and then ends the stream. Does nothing if the peer has not accepted it. Any
+     * thread, any number of times.
+     */
+    void finish() {
+        OutboundStream stream = attached;
+        if (stream != null) {
+            stream.finish();
+        }
+    }
+
+    @Override
+    public void close(Throwable cause) {
+        closeCause.compareAndSet(null, cause);
+        OutboundStream stream = attached;
+        if (stream != null) {
+            stream.close(cause);
+        }
+        body.fail(cause);
+        request.abort(cause);
+    }
+
+    @Override
+    public String toString() {
+        Throwable cause = closeCause.get();
+        return "push stream to " + url + (attached == null ? ", dialled" : ", accepted")
+                + (cause == null ? "" : ", closed: " + cause.getMessage());
+    }
+}

@@ -1,0 +1,212 @@
+package dev.rafthttp.internal.client.connector;
+
+import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
+import dev.rafthttp.internal.jetty.ReadyEndPoint;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.FewThreads;
+import dev.rafthttp.internal.util.SelfConnection;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import javax.net.ssl.SSLException;
+import org.eclipse.jetty.client.Destination;
+import org.eclipse.jetty.client.Origin;
+import org.eclipse.jetty.io.ClientConnectionFactory;
+import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SelectorManager;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.io.ssl.SslHandshakeListener;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Jetty's connector, changed to close every socket when it stops. Jetty forgets a socket that is being connected at
+ * that moment: the socket is queued for a selector that has ended, and stays open until the garbage collector finds it.
+ */
+final class PeerConnector extends ClientConnector {
+    /** They prepare new connections, and clean up after closed ones. Jetty would start a thread for each of hundreds. */
+    private static final int CONNECTION_THREADS = 2;
+
+    private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
+    private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
+
+    private final BiConsumer<MemberId, X509Certificate> shown;
+    private volatile boolean stopped;
+
+    /** @param shown told which certificate a member has shown, at each handshake */
+    PeerConnector(BiConsumer<MemberId, X509Certificate> shown) {
+
+        this.shown = shown;
+    }
+
+    @Override
+    protected void configure(SelectableChannel channel) throws IOException {
+        super.configure(channel);
+        open.add(channel);
+        if (stopped) {
+            IO.close(channel);
+            throw new ClosedChannelException();
+        }
+    }
+
+    @Override
+    protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
+        return new ReadyEndPoint((SocketChannel) channel, selector, key, getScheduler());
+    }
+
+    @Override
+    protected SslContextFactory.Client newSslContextFactory() {
+        return new LateTls();
+    }
+
+    @Override
+    public ClientConnectionFactory newSslClientConnectionFactory(
+            SslContextFactory.Client tls, ClientConnectionFactory plain) {
+        if (tls instanceof LateTls late) {
+            late.makeReady();
+        }
+        ClientConnectionFactory factory = super.newSslClientConnectionFactory(tls, plain);
+        return (endPoint, context) -> {
+            Connection connection = factory.newConnection(endPoint, context);
+            if (connection instanceof SslConnection tlsConnection
+                    && context.get(Destination.CONTEXT_KEY) instanceof Destination destination) {
+                tlsConnection.addHandshakeListener(new DialledMember(destination.getOrigin()));
+            }
+            return connection;
+        };
+    }
+
+    /** Notes which certificate the dialled member has shown. */
+    private final class DialledMember implements SslHandshakeListener {
+        private final Origin origin;
+
+        DialledMember(Origin origin) {
+            this.origin = origin;
+        }
+
+        @Override
+        public void handshakeSucceeded(Event event) throws SSLException {
+            if (origin.getTag() instanceof ClientTls.Certificates dialled) {
+                shown.accept(dialled.peer(), (X509Certificate)
+                        event.getSSLEngine().getSession().getPeerCertificates()[0]);
+            }
+        }
+    }
+
+    /**
+     * Begins the handshake of a connection that no request has taken. Jetty opens one for each request that waits, but
+     * such a request goes by another connection if that becomes free first. The new connection is kept for the next
+     * request.
+     *
+     * <p>WIRE: an etcd member waits for the handshake of every connection, and logs a warning if the connection is
+     * closed before.
+     */
+    private static void handshakeUnlessBegun(SslConnection tls) {
+        if (tls.getBytesOut() == 0) {
+            EndPoint endPoint = tls.getSslEndPoint();
+            try {
+                // Writes nothing of its own. The response is read as that to a request is.
+                endPoint.flush(BufferUtil.EMPTY_BUFFER);
+            } catch (IOException e) {
+                endPoint.close(e);
+            }
+        }
+    }
+
+    /**
+     * A socket could not be connected. Without a route, the system says so before a selector has the socket. So only
+     * this method learns of every failure.
+     *
+     * @param channel null if there was not even a socket
+     */
+    @Override
+    protected void connectFailed(
+            @Nullable SelectableChannel channel,
+            SocketAddress address,
+            Throwable failure,
+            Map<String, Object> context) {
+        if (channel != null) {
+            open.remove(channel);
+        }
+        super.connectFailed(channel, address, failure, context);
+    }
+
+    /** How many sockets are open or being connected. */
+    int sockets() {
+        return open.size();
+    }
+
+    /** The connections that are open. */
+    Collection<EndPoint> connections() {
+        return connections;
+    }
+
+    @Override
+    protected SelectorManager newSelectorManager() {
+        Executor few = new FewThreads(getExecutor(), CONNECTION_THREADS);
+        return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
+            @Override
+            protected void execute(Runnable task) {
+                // The task at the start is the selector, which runs until the end.
+                (isStarting() ? getExecutor() : few).execute(task);
+            }
+
+            @Override
+            protected boolean doFinishConnect(SelectableChannel channel) throws IOException {
+                return SelfConnection.finishConnect((SocketChannel) channel);
+            }
+
+            @Override
+            public void connectionOpened(Connection connection, @Nullable Object context) {
+                // Jetty gives the connection to a request that waits, if there is one.
+                super.connectionOpened(connection, context);
+                if (connection instanceof SslConnection tls) {
+                    handshakeUnlessBegun(tls);
+                }
+            }
+
+            @Override
+            protected void endPointOpened(EndPoint endPoint) {
+                connections.add(endPoint);
+                super.endPointOpened(endPoint);
+            }
+
+            @Override
+            protected void endPointClosed(EndPoint endPoint) {
+                super.endPointClosed(endPoint);
+                connections.remove(endPoint);
+                open.remove(endPoint.getTransport());
+            }
+        };
+    }
+
+    @Override
+    protected void doStop() throws Exception {
+        try {
+            super.doStop();
+        } finally {
+            stopped = true;
+            open.forEach(IO::close);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "connector to peers, " + getState() + ", " + connections.size() + " connections";
+    }
+}

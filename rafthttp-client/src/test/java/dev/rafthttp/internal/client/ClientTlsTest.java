@@ -1,0 +1,266 @@
+package dev.rafthttp.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsExchange;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestCa.Issued;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLSocket;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.util.Promise;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which certificate a dialled peer gets, and which peers are trusted, also after the files have changed. */
+class ClientTlsTest {
+    private final VirtualScheduler scheduler = new VirtualScheduler();
+    private final ExecutorService executor = Executors.newCachedThreadPool();
+    private final TestCa ca = new TestCa("ca");
+    private final Queue<Certificate> shown = new ConcurrentLinkedQueue<>();
+    private final LogLines reloads = LogLines.of(TlsReloader.class);
+
+    @TempDir
+    private Path folder;
+
+    private PeerTls files;
+    private HttpsServer peer;
+    private PeerHttpClient clients;
+
+    @BeforeEach
+    void start() throws Exception {
+        files = ca.mutual(folder, "member", "127.0.0.1");
+        peer = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        peer.setHttpsConfigurator(
+                new HttpsConfigurator(
+                        TlsMaterial.load(ca.mutual(folder, "peer", "127.0.0.1")).newContext()) {
+                    @Override
+                    public void configure(HttpsParameters parameters) {
+                        SSLParameters needing = getSSLContext().getDefaultSSLParameters();
+                        needing.setNeedClientAuth(true);
+                        parameters.setSSLParameters(needing);
+                    }
+                });
+        peer.createContext("/", exchange -> {
+            shown.add(((HttpsExchange) exchange).getSSLSession().getPeerCertificates()[0]);
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        peer.start();
+        TlsReloader reloader = new TlsReloader(files, scheduler, Runnable::run);
+        clients = new PeerHttpClient(Transports.config().build(), executor, Optional.of(reloader));
+        reloader.start();
+        clients.start();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        clients.stop();
+        peer.stop(0);
+        executor.shutdown();
+        reloads.close();
+    }
+
+    /** Asks on a connection of its own. */
+    private int ask(String host) throws Exception {
+        return clients.jetty()
+                .newRequest("https://" + host + ":" + peer.getAddress().getPort())
+                .tag(Transports.REMOTE)
+                .headers(fields -> fields.put(HttpHeader.CONNECTION, "close"))
+                .send()
+                .getStatus();
+    }
+
+    /** As this member asks its peers. */
+    private int askOnAnyConnection() throws Exception {
+        return clients.jetty()
+                .newRequest("https://127.0.0.1:" + peer.getAddress().getPort())
+                .tag(Transports.REMOTE)
+                .send()
+                .getStatus();
+    }
+
+    private Certificate own() throws Exception {
+        return TlsMaterial.load(files).certificate();
+    }
+
+    @Test
+    void shouldShowItsCertificateAndTheNewOneWhenThatHasChanged() throws Exception {
+        Certificate first = own();
+        assertThat(ask("127.0.0.1")).isEqualTo(204);
+
+        ca.mutual(folder, "member", "127.0.0.1");
+        scheduler.advance(Duration.ofSeconds(10));
+
+        assertThat(ask("127.0.0.1")).isEqualTo(204);
+        assertThat(shown).containsExactly(first, own());
+        assertThat(first).isNotEqualTo(own());
+    }
+
+    @Test
+    void shouldNotUseAnEarlierConnectionWhenTheCertificateHasChanged() throws Exception {
+        Certificate first = own();
+        assertThat(askOnAnyConnection()).isEqualTo(204);
+        assertThat(askOnAnyConnection()).isEqualTo(204);
+
+        ca.mutual(folder, "member", "127.0.0.1");
+        scheduler.advance(Duration.ofSeconds(10));
+
+        assertThat(askOnAnyConnection()).isEqualTo(204);
+        assertThat(shown).containsExactly(first, first, own());
+    }
+
+    @Test
+    void shouldRefuseWhomItTrustedWhenTheTrustedCaIsAnother() throws Exception {
+        assertThat(ask("127.0.0.1")).isEqualTo(204);
+
+        Files.writeString(files.trustedCaFile().orElseThrow(), new TestCa("other").pem());
+        scheduler.advance(Duration.ofSeconds(10));
+
+        assertThatThrownBy(() -> ask("127.0.0.1"))
+                .isInstanceOf(ExecutionException.class)
+                .cause()
+                .isInstanceOf(SSLHandshakeException.class)
+                .hasMessageContaining("comes from the CA \"CN=ca\", which is not trusted");
+    }
+
+    @Test
+    void shouldRefuseAPeerWhenItsCertificateIsForAnotherHost() {
+        assertThatThrownBy(() -> ask("localhost"))
+                .isInstanceOf(ExecutionException.class)
+                .cause()
+                .isInstanceOf(SSLHandshakeException.class)
+                .hasMessageContaining("localhost");
+    }
+
+    /** etcd offers h2 alone, and would end a handshake in which it is asked for something else. */
+    @Test
+    void shouldAskForNoProtocolByAlpnWhenItDials() throws Exception {
+        try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)
+                .newContext()
+                .getServerSocketFactory()
+                .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CompletableFuture<List<String>> asked = new CompletableFuture<>();
+            SSLParameters parameters = server.getSSLParameters();
+            parameters.setApplicationProtocols(new String[] {"h2"});
+            server.setSSLParameters(parameters);
+            executor.execute(() -> {
+                try (SSLSocket socket = (SSLSocket) server.accept()) {
+                    socket.setHandshakeApplicationProtocolSelector((any, protocols) -> {
+                        asked.complete(protocols);
+                        return "";
+                    });
+                    socket.startHandshake();
+                    asked.complete(List.of());
+                } catch (IOException e) {
+                    asked.completeExceptionally(e);
+                }
+            });
+
+            assertThatThrownBy(() -> clients.jetty()
+                            .newRequest("https://127.0.0.1:" + server.getLocalPort())
+                            .tag(Transports.REMOTE)
+                            .send())
+                    .isInstanceOf(ExecutionException.class);
+
+            assertThat(asked).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(List.of());
+        }
+    }
+
+    /** etcd logs a warning of a connection that is closed before its handshake. */
+    @Test
+    void shouldEndTheHandshakeWhenNoRequestNeedsTheConnection() throws Exception {
+        try (SSLServerSocket server = (SSLServerSocket) TlsMaterial.load(files)
+                .newContext()
+                .getServerSocketFactory()
+                .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            CompletableFuture<String> protocol = new CompletableFuture<>();
+            executor.execute(() -> {
+                try (SSLSocket socket = (SSLSocket) server.accept()) {
+                    socket.startHandshake();
+                    protocol.complete(socket.getSession().getProtocol());
+                } catch (IOException e) {
+                    protocol.completeExceptionally(e);
+                }
+            });
+            Request never = clients.jetty()
+                    .newRequest("https://127.0.0.1:" + server.getLocalPort())
+                    .tag(Transports.REMOTE);
+
+            clients.jetty().resolveDestination(never).newConnection(Promise.noop());
+
+            assertThat(protocol).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("TLSv1.3");
+        }
+    }
+
+    /** The second dial must not resume the session of the first, which would skip the check. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCompleteNoHandshakeWhenTheCertificateIsAnotherWorkloads(boolean hasSession) throws Exception {
+        PeerTls ofOther = ca.mutual(folder, "other", "127.0.0.1");
+        Issued workload = ca.issueForUri("spiffe://cluster/c3");
+        Files.writeString(ofOther.certFile(), workload.certificatePem());
+        Files.writeString(ofOther.keyFile(), workload.keyPem());
+        clients.stop();
+        PeerTls bound = files.boundBy(MemberBinding.byName("spiffe://cluster/{id}"));
+        clients = new PeerHttpClient(
+                Transports.config().build(), executor, Optional.of(new TlsReloader(bound, scheduler, Runnable::run)));
+        clients.start();
+
+        try (ScriptedPeer other =
+                ScriptedPeer.listening(TlsMaterial.load(ofOther).newContext().getServerSocketFactory())) {
+            if (hasSession) {
+                Request rightful = clients.jetty().newRequest(other.url()).tag(MemberId.parse("c3"));
+                assertThat(rightful.headers(fields -> fields.put(HttpHeader.CONNECTION, "close"))
+                                .send()
+                                .getStatus())
+                        .isEqualTo(404);
+            }
+
+            assertThatThrownBy(() -> clients.jetty()
+                            .newRequest(other.url())
+                            .path("/raft/probing")
+                            .tag(Transports.REMOTE)
+                            .send())
+                    .hasMessageContaining("member b2");
+
+            await().until(() -> other.open() == 0);
+            assertThat(other.handshakes()).isEqualTo(hasSession ? 1 : 0);
+            assertThat(other.heads(ScriptedPeer.PROBE)).isEmpty();
+        }
+    }
+}

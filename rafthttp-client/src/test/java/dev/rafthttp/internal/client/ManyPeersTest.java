@@ -1,0 +1,69 @@
+package dev.rafthttp.internal.client;
+
+import static dev.rafthttp.internal.client.Transports.config;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.TransportMetrics;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The threads of a transport, whose number must not depend on the number of its peers. */
+class ManyPeersTest {
+    private static final int PEERS = 128;
+
+    private final RecordingCallback raft = new RecordingCallback();
+    private final TransportRuntime runtime = new TransportRuntime(
+            config().build(), raft, TransportMetrics.NONE, StreamCoupler.NONE, MemoryBudget.unlimited());
+    private final QueuedThreadPool pool = runtime.threads();
+    private final PeerManager manager = new PeerManager(runtime);
+
+    @BeforeEach
+    void start() {
+        runtime.start();
+        manager.start();
+    }
+
+    @AfterEach
+    void close() {
+        manager.close();
+        runtime.close();
+    }
+
+    @Test
+    void shouldNeedNoMoreThreadsWhenManyPeersAreDialledAgainAndAgain() {
+        for (int i = 1; i <= PEERS; i++) {
+            manager.addPeer(new MemberId(0x1000 + i), List.of(Transports.NOWHERE));
+        }
+        await().until(() -> raft.unreachable().size() >= PEERS);
+
+        await().atMost(Duration.ofMinutes(1))
+                .during(Duration.ofSeconds(1))
+                .until(() -> pool.getThreads() == pool.getMinThreads());
+    }
+
+    @Test
+    void shouldLetIdleThreadsSleepWhenNoneOfThemMayEnd() {
+        CompletableFuture<Void> burst = new CompletableFuture<>();
+        for (int i = 0; i < 2 * pool.getMinThreads(); i++) {
+            pool.execute(burst::join);
+        }
+        int millisAfterBurst = pool.getIdleTimeout();
+        burst.complete(null);
+
+        await().until(() -> pool.getThreads() == pool.getMinThreads());
+
+        assertThat(millisAfterBurst).isEqualTo(1_000);
+        assertThat(pool.getIdleTimeout()).isEqualTo(60_000);
+    }
+}

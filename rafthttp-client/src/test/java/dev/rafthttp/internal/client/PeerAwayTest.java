@@ -1,0 +1,73 @@
+package dev.rafthttp.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.fixture.Surroundings;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.eclipse.jetty.client.HttpClient;
+import org.junit.jupiter.api.Test;
+
+/** An hour of virtual time in which nobody listens at a peer's URL. The dials, posts and probes are real. */
+class PeerAwayTest {
+    private static final Duration STEP = Duration.ofSeconds(10);
+
+    private final URI url = FreeUrls.next();
+    private final Surroundings surroundings = new Surroundings();
+    private final PeerEnvironment environment = surroundings.environment(builder -> builder.redial(STEP, STEP, STEP));
+
+    private static boolean isDialling(PeerConnections peer) {
+        return List.of(StreamType.values()).stream()
+                .anyMatch(type -> !peer.dialer(type).orElseThrow().toString().endsWith(", idle"));
+    }
+
+    @Test
+    void shouldLogFewLinesWhateverRaftSendsMeanwhile() throws Exception {
+        HttpClient http = new HttpClient();
+        http.start();
+        try (LogLines log = LogLines.named("dev.rafthttp")) {
+            PeerConnections peer = new PeerConnections(
+                    environment,
+                    environment.executor(),
+                    http,
+                    new RequestHeaders(environment, UUID.randomUUID()),
+                    new MemberId(TestMessages.REMOTE),
+                    List.of(url),
+                    Dialect.PUSH,
+                    false);
+            peer.start();
+            for (long second = 0; second < 3_600; second += STEP.toSeconds()) {
+                peer.peer().send(TestMessages.heartbeat(second));
+                peer.peer().send(TestMessages.app(second));
+                surroundings.scheduler.advance(STEP);
+                surroundings.executor.runAll();
+                await().pollDelay(Duration.ZERO)
+                        .pollInterval(Duration.ofMillis(1))
+                        .until(() -> !isDialling(peer));
+            }
+            peer.close();
+
+            assertThat(surroundings.metrics.count("unreachable")).isGreaterThan(100);
+            assertThat(log.texts())
+                    // On a busy machine, virtual time may also end dials.
+                    .hasSizeBetween(4, 6)
+                    .anySatisfy(line -> assertThat(line).startsWith("no msgapp stream to peer 2: "))
+                    .anySatisfy(line -> assertThat(line).startsWith("no message stream to peer 2: "))
+                    .anySatisfy(
+                            line -> assertThat(line).startsWith("dropped Msg").contains(" to peer 2 ("))
+                    .contains("peer 2 at " + url + " does not answer probes");
+        } finally {
+            http.stop();
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.rafthttp.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.eclipse.jetty.client.HttpClient;
+import org.junit.jupiter.api.Test;
+
+class PeerHttpClientTest {
+
+    @Test
+    void shouldKeepNothingOfAnAddressWhenItIsNoLongerAsked() throws Exception {
+        ExecutorService executor = Executors.newCachedThreadPool();
+        PeerHttpClient clients = new PeerHttpClient(
+                Transports.config().probeInterval(Duration.ofMillis(100)).build(), executor, Optional.empty());
+        HttpClient http = clients.jetty();
+        try (ScriptedPeer peer = ScriptedPeer.listening()) {
+            clients.start();
+            // Again, because a connection that gets no processor for two seconds has expired before it is open.
+            await().ignoreExceptionsInstanceOf(ExecutionException.class).until(() -> {
+                assertThat(http.newRequest(peer.url()).send().getStatus()).isEqualTo(404);
+                return http.getDestinations().size() == 1;
+            });
+
+            await().until(() -> http.getDestinations().isEmpty());
+
+            await().until(() -> peer.open() == 0);
+        } finally {
+            clients.stop();
+            executor.shutdown();
+        }
+    }
+
+    /** Otherwise each probe costs the handshakes of TCP and TLS, and reports them as the round trip. */
+    @Test
+    void shouldKeepAConnectionUntilTheNextProbeWhenTheIntervalIsTheDefault() {
+        TransportConfig config =
+                TransportConfig.builder(new MemberId(1), new ClusterId(1)).build();
+
+        HttpClient http = new PeerHttpClient(config, Runnable::run, Optional.empty()).jetty();
+
+        assertThat(Duration.ofMillis(http.getIdleTimeout())).isGreaterThan(config.probeInterval());
+    }
+}

@@ -1,0 +1,263 @@
+package dev.rafthttp.internal.client;
+
+import static dev.rafthttp.internal.client.ScriptedPeer.PROBE;
+import static dev.rafthttp.internal.client.Transports.config;
+import static dev.rafthttp.internal.client.Transports.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.fixture.Surroundings;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.SocketException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.eclipse.jetty.client.HttpClient;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ProberTest extends DialFixture {
+    ProberTest() throws IOException {
+        super(Prober.class);
+    }
+
+    private void start() {
+        start(config().probeInterval(Duration.ofMillis(200)), peer.url());
+    }
+
+    private void respond(String body) {
+        peer.respond(PROBE, ok("application/json", body));
+    }
+
+    private static String ok(String type, String body) {
+        return "HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    /** A busy machine may not answer the first probes in time. */
+    private ProbeStatus awaitHealthyProbe() {
+        return await().until(() -> peer(manager).probe().filter(ProbeStatus::healthy), Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private ProbeStatus awaitProbe() {
+        await().until(() -> peer(manager).probe().isPresent());
+        return peer(manager).probe().orElseThrow();
+    }
+
+    /** Waits until so many more probes have been answered, of which all but the last have been evaluated too. */
+    private void awaitMoreProbes(int count) {
+        int before = peer.heads(PROBE).size();
+        await().until(() -> peer.heads(PROBE).size() >= before + count);
+    }
+
+    @Test
+    void shouldMeasureTheRoundTripAndTheClockWhenThePeerAnswers() {
+        peer.on(PROBE, (head, in, out) -> {
+            Instant theirs = Instant.now().plusSeconds(3600);
+            out.write(RequestHead.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs + "\"}\n")));
+        });
+        start();
+
+        ProbeStatus probe = awaitHealthyProbe();
+
+        assertThat(probe.roundTripNanos()).isPositive();
+        assertThat(Duration.ofNanos(probe.clockDifferenceNanos()))
+                .isCloseTo(Duration.ofHours(1), Duration.ofMinutes(1));
+        await().untilAsserted(() -> assertThat(log.texts())
+                .anySatisfy(line -> assertThat(line).startsWith("the clock of peer b2 differs from ours by 3")));
+        awaitMoreProbes(3);
+        assertThat(log.warnings()).hasSize(1);
+    }
+
+    @Test
+    void shouldReadTheTimeWhenItIsInAnotherZone() {
+        peer.on(PROBE, (head, in, out) -> {
+            Instant theirs = Instant.now().plusSeconds(2 * 3600);
+            String wrongZone = theirs.toString().replace("Z", "+02:00");
+            out.write(RequestHead.ascii(ok("application/json", "{\"OK\": true, \"Now\": \"" + wrongZone + "\"}")));
+        });
+        start();
+
+        assertThat((double) awaitHealthyProbe().clockDifferenceNanos()).isCloseTo(0, within(6e10));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "garbage",
+                "<html>It works!</html>",
+                "{\"OK\":true}",
+                "{\"OK\":true,\"Now\":\"\"}",
+                "{\"OK\":true,\"Now\":\"yesterday\"}",
+                "{\"OK\":true,\"Now\":",
+            })
+    void shouldCountAsUnhealthyWhenTheTimeCannotBeRead(String body) {
+        respond(body);
+        start();
+
+        awaitMoreProbes(3);
+
+        assertThat(awaitProbe().healthy()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0001-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "-999999999-01-01T00:00:00Z"})
+    void shouldGoOnProbingWhenTheirTimeIsBeyondWhatNanosecondsCanTell(String now) {
+        respond("{\"OK\":true,\"Now\":\"" + now + "\"}");
+        start();
+
+        awaitMoreProbes(3);
+        assertThat(Duration.ofNanos(awaitHealthyProbe().clockDifferenceNanos()).abs())
+                .isGreaterThan(Duration.ofDays(36_500));
+    }
+
+    @Test
+    void shouldGoOnProbingWhenTheResponseNamesNoKnownCharset() {
+        peer.respond(PROBE, ok("application/json; charset=no-such-charset", "{\"OK\":true}"));
+        start();
+
+        awaitMoreProbes(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {404, 500, 503, 204, 307})
+    void shouldCountAsUnhealthyWhenTheStatusIsNot200(int status) {
+        peer.respond(PROBE, "HTTP/1.1 " + status + " No\r\n" + (status == 204 ? "" : "Content-Length: 0\r\n") + "\r\n");
+        start();
+
+        assertThat(awaitProbe()).isEqualTo(new ProbeStatus(false, 0, 0));
+    }
+
+    @Test
+    void shouldCountAsUnhealthyWhenThePeerHangsUpOrIsMute() {
+        peer.on(PROBE, (head, in, out) -> {
+            throw new SocketException("hang up");
+        });
+        start();
+        assertThat(awaitProbe()).isEqualTo(new ProbeStatus(false, 0, 0));
+
+        peer.on(PROBE, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+
+        awaitMoreProbes(3);
+        assertThat(awaitProbe()).isEqualTo(new ProbeStatus(false, 0, 0));
+    }
+
+    @Test
+    void shouldLogOnlyChangesWhenThePeerComesAndGoes() {
+        peer.respond(PROBE, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
+        start();
+        awaitMoreProbes(3);
+        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+        awaitHealthyProbe();
+        awaitMoreProbes(2);
+
+        // On a busy machine it may go and come once more.
+        List<String> changes = log.texts();
+        assertThat(changes)
+                .hasSizeGreaterThanOrEqualTo(2)
+                .isEqualTo(IntStream.range(0, changes.size())
+                        .mapToObj(i ->
+                                "peer b2 at " + peer.url() + (i % 2 == 0 ? " does not answer" : " answers") + " probes")
+                        .toList());
+    }
+
+    @Test
+    void shouldProbeNoMoreWhenThePeerIsRemoved() {
+        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+        start();
+        awaitMoreProbes(1);
+
+        manager.removePeer(Transports.REMOTE);
+
+        int probes = peer.heads(PROBE).size();
+        await().during(Duration.ofMillis(600)).until(() -> peer.heads(PROBE).size() <= probes + 1);
+    }
+
+    /** A response with the present time, and these lines among its headers. */
+    private static byte[] now(String headers) {
+        String response = ok("application/json", "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
+        return RequestHead.ascii(response.replace("Content-Type", headers + "Content-Type"));
+    }
+
+    private void respondAs(String member, String cluster) {
+        String headers = "X-Server-From: " + member + "\r\nX-Etcd-Cluster-ID: " + cluster + "\r\n";
+        peer.on(PROBE, (head, in, out) -> out.write(now(headers)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"c3, c1", "b2, dead"})
+    void shouldCountAsUnhealthyWhenAnotherMemberResponds(String member, String cluster) {
+        respondAs(member, cluster);
+        start();
+
+        awaitMoreProbes(3);
+        assertThat(awaitProbe().healthy()).isFalse();
+
+        respondAs("b2", "c1");
+        awaitHealthyProbe();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster ID mismatch", "to field mismatch"})
+    void shouldNotCountAnAnonymousResponseWhenDialsReachAnotherServer(String words) {
+        for (String request : List.of(ScriptedPeer.STREAM_MSGAPP, ScriptedPeer.STREAM_MESSAGE)) {
+            peer.respond(request, refusal("412 Precondition Failed", words));
+        }
+        start();
+        await().until(() -> peer.heads(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
+        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+
+        awaitMoreProbes(3);
+        assertThat(awaitProbe().healthy()).isFalse();
+
+        peer.acceptStreams();
+        awaitHealthyProbe();
+    }
+
+    @Test
+    void shouldNotWarnOfTheClockWhenTheProbeIsSlow() throws Exception {
+        Surroundings around = new Surroundings();
+        PeerEnvironment environment =
+                around.environment(builder -> builder.probeInterval(Duration.ofMinutes(1)), Runnable::run);
+        Peer probed = new Peer(
+                environment, Transports.REMOTE, List.of(peer.url()), Dialect.PUSH, false, new ScriptedPoster());
+        CompletableFuture<Instant> theirs = new CompletableFuture<>();
+        peer.on(
+                PROBE,
+                (head, in, out) -> out.write(
+                        RequestHead.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs.join() + "\"}"))));
+        HttpClient http = new HttpClient();
+        http.start();
+        try {
+            new Prober(environment, http, probed, () -> false).start();
+            around.scheduler.advance(Duration.ofMinutes(1));
+            await().until(() -> !peer.heads(PROBE).isEmpty());
+
+            // The request was delayed, and the response was not.
+            around.scheduler.advance(Duration.ofSeconds(10));
+            theirs.complete(around.scheduler.now());
+
+            ProbeStatus probe = await().until(() -> probed.status().probe(), Optional::isPresent)
+                    .orElseThrow();
+            assertThat(probe.roundTripNanos())
+                    .isGreaterThanOrEqualTo(Duration.ofSeconds(10).toNanos());
+            assertThat(probe.clockDifferenceNanos()).isZero();
+            assertThat(log.warnings()).isEmpty();
+        } finally {
+            http.stop();
+        }
+    }
+}

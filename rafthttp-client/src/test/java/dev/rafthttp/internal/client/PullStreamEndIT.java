@@ -1,0 +1,382 @@
+package dev.rafthttp.internal.client;
+
+import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
+import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
+import static dev.rafthttp.internal.client.Transports.LOCAL;
+import static dev.rafthttp.internal.client.Transports.REMOTE;
+import static dev.rafthttp.internal.client.Transports.app;
+import static dev.rafthttp.internal.client.Transports.fromPeer;
+import static dev.rafthttp.internal.client.Transports.heartbeat;
+import static dev.rafthttp.internal.client.Transports.pullConfig;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import dev.rafthttp.Lane;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The ends of streams that we read in etcd's dialect, and the dials after them. */
+class PullStreamEndIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    private static final int REDIALS = 100;
+
+    private final RecordingCallback raft = new RecordingCallback();
+    private final LogLines log = LogLines.of(PullStream.class);
+    private final ScriptedPeer peer;
+    private PeerManager manager = new PeerManager(pullConfig().build(), raft);
+
+    PullStreamEndIT() throws IOException {
+        peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
+    }
+
+    @AfterEach
+    void close() {
+        manager.close();
+        peer.close();
+        log.close();
+    }
+
+    private void start(TransportConfig.Builder config) {
+        manager = Transports.started(config, raft, peer.url());
+    }
+
+    private static byte[] frames(Lane lane, Message... messages) {
+        return ScriptedResponse.frames(lane, List.of(messages));
+    }
+
+    private static byte[] heartbeats(long... commits) {
+        return ScriptedResponse.frames(
+                Lane.MESSAGE,
+                Arrays.stream(commits)
+                        .mapToObj(each -> fromPeer(heartbeat(each)))
+                        .toList());
+    }
+
+    private void holdUpCommit(long commit) {
+        raft.room().holdWhen(message -> message.getCommit() == commit);
+    }
+
+    private void awaitHeld() {
+        await().until(() -> raft.room().held() == 1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MSGAPP", "MESSAGE"})
+    void shouldCutAndDialAgainWhenNoByteComes(Lane lane) {
+        start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
+        ScriptedResponse silent = peer.awaitResponse(lane);
+
+        peer.awaitResponse(lane);
+
+        await().until(silent::isClosed);
+        assertThat(log.all())
+                .anySatisfy(event -> assertThat(event.getFormattedMessage())
+                        .contains("lost the " + lane.label() + " stream from peer b2 at " + peer.url())
+                        .contains("no byte for "));
+    }
+
+    @Test
+    void shouldCutTheStreamWhenThePeerFallsSilentWithinAFrame() {
+        byte[] frame = heartbeats(1);
+        Queue<byte[]> beginnings =
+                new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
+        // With the head, so that no stream is silent before.
+        peer.on(PULL_MESSAGE, (head, in, out) -> {
+            ScriptedResponse response = new ScriptedResponse(in, out);
+            byte[] beginning = beginnings.poll();
+            if (beginning == null) {
+                response.accept();
+            } else {
+                response.acceptWith(beginning);
+            }
+            response.awaitEnd();
+        });
+
+        start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
+
+        await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(2)))));
+    }
+
+    @Test
+    void shouldKeepTheStreamForLongerThanTheTimeoutWhenRaftHoldsItUp() throws Exception {
+        holdUpCommit(1);
+        start(pullConfig().pullStreams(TIMEOUT, Duration.ofMillis(10)));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(heartbeats(1, 2));
+        awaitHeld();
+        response.send(heartbeats(3));
+
+        await().during(TIMEOUT.multipliedBy(3).dividedBy(2)).until(() -> !response.isClosed());
+        raft.room().release();
+
+        await().until(() -> raft.processed()
+                .equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)), fromPeer(heartbeat(3)))));
+    }
+
+    @Test
+    void shouldDialAgainOnANewConnectionWhenThePeerEndsItsResponse() throws IOException {
+        start(pullConfig());
+        ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MSGAPP);
+        ended.send(heartbeats(1));
+
+        ended.end();
+
+        peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
+        await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)))));
+        // The bytes of the ended stream would count towards the next one's key limit.
+        await("only the ended stream's connection is closed").until(() -> peer.open() == peer.accepted() - 1);
+        assertThat(log.warnings()).isEmpty();
+    }
+
+    @Test
+    void shouldWarnAndDialAgainWhenTheResponseEndsWithinAFrame() throws IOException {
+        start(pullConfig());
+        ScriptedResponse ended = peer.awaitResponse(Lane.MESSAGE);
+        ended.send(new byte[5]);
+
+        ended.end();
+
+        peer.awaitResponse(Lane.MESSAGE);
+        assertThat(log.warnings())
+                .singleElement()
+                .satisfies(
+                        line -> assertThat(line).contains("message stream", "peer b2", "offset 5", "within a frame"));
+    }
+
+    @Test
+    void shouldDialAgainWhenTheConnectionIsCut() throws IOException {
+        start(pullConfig());
+        byte[] frame = heartbeats(1);
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        peer.awaitResponse(Lane.MSGAPP);
+        response.send(Arrays.copyOf(frame, frame.length - 1));
+        peer.cut();
+
+        peer.awaitResponse(Lane.MESSAGE).send(heartbeats(2));
+        peer.awaitResponse(Lane.MSGAPP);
+
+        await().until(() -> raft.processed().equals(List.of(fromPeer(heartbeat(2)))));
+        assertThat(log.warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MSGAPP", "MESSAGE"})
+    void shouldWarnWhereAndDialAgainWhenAFrameIsCorrupt(Lane lane) throws IOException {
+        start(pullConfig());
+        ScriptedResponse response = peer.awaitResponse(lane);
+        byte[] sound = frames(lane, fromPeer(lane == Lane.MSGAPP ? app(1) : heartbeat(1)));
+        byte[] corrupt = lane == Lane.MSGAPP
+                ? new byte[] {9}
+                : ByteBuffer.allocate(10)
+                        .putLong(2)
+                        .put((byte) 0x0f)
+                        .put((byte) 0xff)
+                        .array();
+        response.send(sound);
+        response.send(corrupt);
+
+        peer.awaitResponse(lane);
+
+        await().until(response::isClosed);
+        assertThat(raft.processed()).hasSize(1);
+        assertThat(log.warnings())
+                .singleElement()
+                .satisfies(line -> assertThat(line)
+                        .contains(
+                                lane.label() + " stream", "peer b2", "offset " + (sound.length + corrupt.length - 1)));
+    }
+
+    @Test
+    void shouldWarnOfTheLimitAndDialAgainWhenAFrameIsAboveIt() throws IOException {
+        start(pullConfig().maxMessageBytes(1 << 10));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(ByteBuffer.allocate(Long.BYTES).putLong(1 << 20).array());
+
+        peer.awaitResponse(Lane.MESSAGE);
+
+        await().until(response::isClosed);
+        assertThat(log.warnings())
+                .singleElement()
+                .satisfies(line -> assertThat(line).contains("peer b2", "1024", "1048576"));
+    }
+
+    @Test
+    void shouldDialAgainWhenTheChunkedCodingIsBroken() throws IOException {
+        start(pullConfig());
+        peer.awaitResponse(Lane.MESSAGE).sendRaw(RequestHead.ascii("no chunk\r\n"));
+
+        peer.awaitResponse(Lane.MESSAGE).send(heartbeats(1));
+
+        await().until(() -> raft.processed().size() == 1);
+    }
+
+    @Test
+    void shouldBeginAtZeroWhenItDialsAgain() throws IOException {
+        start(pullConfig());
+        ScriptedResponse first = peer.awaitResponse(Lane.MSGAPP);
+        first.send(frames(Lane.MSGAPP, fromPeer(app(1)), fromPeer(app(2))));
+        first.end();
+
+        ScriptedResponse second = peer.awaitResponse(Lane.MSGAPP);
+        second.send(frames(Lane.MSGAPP, fromPeer(app(3)), fromPeer(app(4))));
+
+        await().until(() -> raft.processed()
+                .equals(List.of(fromPeer(app(1)), fromPeer(app(2)), fromPeer(app(3)), fromPeer(app(4)))));
+    }
+
+    @Test
+    void shouldNeverDialSoonerThanThePauseWhenStreamsEnd() {
+        Duration pause = Duration.ofMillis(150);
+        ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
+        peer.on(PULL_MESSAGE, (head, in, out) -> {
+            dials.add(System.nanoTime());
+            out.write(RequestHead.ascii(ScriptedResponse.ACCEPTED + "0\r\n\r\n"));
+        });
+        peer.on(PULL_MSGAPP, (head, in, out) -> {
+            out.write(RequestHead.ascii("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n"));
+        });
+        start(pullConfig().pullStreams(Duration.ofSeconds(20), pause));
+
+        await().until(() -> dials.size() >= 6);
+        assertPauses(dials, pause);
+    }
+
+    @Test
+    void shouldNeverDialSoonerThanThePauseWhenRefused() {
+        Duration pause = Duration.ofMillis(150);
+        ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
+        peer.on(PULL_MESSAGE, (head, in, out) -> {
+            dials.add(System.nanoTime());
+            out.write(RequestHead.ascii("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"));
+        });
+        start(pullConfig().pullStreams(Duration.ofSeconds(20), pause));
+
+        await().until(() -> dials.size() >= 6);
+        assertPauses(dials, pause);
+    }
+
+    /** A dial is noted before it is answered, so no load on this machine shortens what lies between two. */
+    private static void assertPauses(Iterable<Long> dials, Duration pause) {
+        long before = Long.MIN_VALUE;
+        for (long dial : dials) {
+            if (before != Long.MIN_VALUE) {
+                assertThat(Duration.ofNanos(dial - before)).isGreaterThanOrEqualTo(pause);
+            }
+            before = dial;
+        }
+    }
+
+    @Test
+    void shouldHangUpAndDialNoMoreWhenThePeerIsRemovedWhileItIsDialled() {
+        AtomicInteger hungUp = new AtomicInteger();
+        for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
+            peer.on(request, (head, in, out) -> {
+                in.transferTo(OutputStream.nullOutputStream());
+                hungUp.incrementAndGet();
+            });
+        }
+        start(pullConfig());
+        await().until(() ->
+                peer.heads(PULL_MSGAPP).size() + peer.heads(PULL_MESSAGE).size() == 2);
+
+        manager.removePeer(REMOTE);
+
+        await().until(() -> hungUp.get() == 2);
+        await().during(Duration.ofMillis(300))
+                .until(() -> peer.heads(PULL_MSGAPP).size()
+                                + peer.heads(PULL_MESSAGE).size()
+                        == 2);
+    }
+
+    @Test
+    void shouldCutTheStreamAtOnceWhenThePeerIsRemovedWhileRaftHoldsAMessage() throws Exception {
+        holdUpCommit(1);
+        start(pullConfig());
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(heartbeats(1, 2));
+        awaitHeld();
+
+        manager.removePeer(REMOTE);
+
+        await().until(response::isClosed);
+        raft.room().release();
+        await().until(() -> !raft.processed().isEmpty());
+        assertThat(raft.processed()).containsExactly(fromPeer(heartbeat(1)));
+    }
+
+    @Test
+    void shouldCloseInTimeWhenRaftHoldsAMessage() throws Exception {
+        raft.room().holdWhen(message -> true);
+        start(pullConfig().closeTimeout(Duration.ofMillis(500)));
+        ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+        response.send(heartbeats(1));
+        awaitHeld();
+
+        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
+
+        await().until(response::isClosed);
+    }
+
+    @Test
+    void shouldLeaveNothingBehindWhenItDialsManyTimes() throws IOException {
+        start(pullConfig().pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1)));
+        peer.awaitResponse(Lane.MSGAPP);
+        redial(20);
+        await().until(() -> peer.open() == 2);
+        long threads = threads();
+        long files = openFiles();
+
+        redial(REDIALS);
+
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+            assertThat(peer.open()).as("connections").isEqualTo(2);
+            assertThat(threads()).as("threads").isLessThanOrEqualTo(threads);
+            assertThat(openFiles()).as("files").isLessThanOrEqualTo(files);
+        });
+    }
+
+    private void redial(int times) throws IOException {
+        for (int i = 0; i < times; i++) {
+            ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
+            response.send(heartbeats(i));
+            switch (i % 4) {
+                case 0 -> response.end();
+                case 1 -> response.send(new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1});
+                case 2 -> response.sendRaw(RequestHead.ascii("no chunk\r\n"));
+                default -> {
+                    peer.cut();
+                    peer.awaitResponse(Lane.MSGAPP);
+                }
+            }
+        }
+    }
+
+    private static long threads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(each -> !each.getName().startsWith("awaitility"))
+                .count();
+    }
+
+    private static long openFiles() {
+        return ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
+    }
+}

@@ -1,0 +1,136 @@
+package dev.rafthttp.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.fixture.Surroundings;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.testkit.LogLines;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+
+/** A probe or a dial that throws, in virtual time: the next one comes all the same. */
+class RequestFailureTest {
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    static final List<Throwable> FAILURES =
+            List.of(new IllegalStateException("broken"), new StackOverflowError("deep"), new OutOfMemoryError("full"));
+
+    private final Surroundings surroundings = new Surroundings();
+    private final AtomicInteger requests = new AtomicInteger();
+
+    private final PeerEnvironment environment = surroundings.environment(builder -> builder.probeInterval(INTERVAL));
+    private final Peer peer = new Peer(
+            environment,
+            Transports.REMOTE,
+            List.of(Transports.NOWHERE),
+            Dialect.PUSH,
+            false,
+            (url, message, outcome) -> outcome.failed(new IllegalStateException("nothing is posted")));
+
+    private Prober prober(HttpClient http) {
+        return new Prober(environment, http, peer, () -> false);
+    }
+
+    private HttpClient throwing(Throwable failure) {
+        return new ThrowingClient(failure);
+    }
+
+    private final class ThrowingClient extends HttpClient {
+        private final Throwable failure;
+
+        ThrowingClient(Throwable failure) {
+            this.failure = failure;
+        }
+
+        @Override
+        public Request newRequest(URI uri) {
+            requests.incrementAndGet();
+            if (failure instanceof Error error) {
+                throw error;
+            }
+            throw (RuntimeException) failure;
+        }
+
+        /** It was never started. */
+        @Override
+        public void close() {}
+    }
+
+    @ParameterizedTest
+    @FieldSource("FAILURES")
+    void shouldProbeAgainAfterEachIntervalWhenAProbeThrows(Throwable failure) {
+        try (LogLines log = LogLines.of(Prober.class)) {
+            prober(throwing(failure)).start();
+            surroundings.scheduler.advance(INTERVAL);
+            assertThat(requests).hasValue(1);
+
+            surroundings.scheduler.advance(INTERVAL.multipliedBy(3));
+
+            assertThat(requests).hasValue(4);
+            assertThat(log.texts())
+                    .hasSize(4)
+                    .allSatisfy(line ->
+                            assertThat(line).isEqualTo("peer b2 at " + Transports.NOWHERE + " could not be probed"));
+        }
+    }
+
+    @Test
+    void shouldProbeNoMoreWhenItIsClosedAfterAProbeThrew() {
+        try (LogLines log = LogLines.of(Prober.class)) {
+            Prober prober = prober(throwing(new IllegalStateException("broken")));
+            prober.start();
+            surroundings.scheduler.advance(INTERVAL);
+
+            prober.close();
+            surroundings.scheduler.advance(INTERVAL.multipliedBy(3));
+
+            assertThat(requests).hasValue(1);
+            assertThat(log.texts()).hasSize(1);
+        }
+    }
+
+    @Test
+    void shouldGoOnProbingWhenTheHeapIsFull() {
+        prober(throwing(new OutOfMemoryError("full"))).start();
+        surroundings.scheduler.setHeapFull(true);
+
+        surroundings.scheduler.advance(INTERVAL.multipliedBy(2));
+
+        assertThat(requests).hasValue(2);
+    }
+
+    @Test
+    void shouldDialAgainWhenThereWasNoMemoryToScheduleThat() {
+        RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
+        new StreamDialer(
+                        environment,
+                        environment.executor(),
+                        throwing(new OutOfMemoryError("full")),
+                        headers,
+                        peer,
+                        StreamType.MESSAGE)
+                .start();
+        surroundings.scheduler.advance(Duration.ofSeconds(1));
+        surroundings.scheduler.setHeapFull(true);
+        assertThatThrownBy(surroundings.executor::runAll).hasMessage("no room for a task");
+        surroundings.scheduler.setHeapFull(false);
+        assertThat(requests).hasValue(2);
+
+        surroundings.scheduler.advance(Duration.ofSeconds(4));
+        surroundings.executor.runAll();
+
+        assertThat(requests).hasValue(3);
+    }
+}

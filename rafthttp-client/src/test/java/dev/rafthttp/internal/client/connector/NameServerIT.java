@@ -1,0 +1,52 @@
+package dev.rafthttp.internal.client.connector;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Jvm;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@link PeerAddresses} with the lookups of this JDK and C library, and a name server that fails. Needs root. */
+class NameServerIT {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void shouldDoWithTheLastAddressUntilThereIsNoSuchName() throws Exception {
+        Path config = folder.resolve("resolv.conf");
+        Files.writeString(config, "nameserver 127.0.0.1\noptions timeout:10 attempts:1\n");
+        String script = "ip link set lo up && mount --bind \"$1\" /etc/resolv.conf && shift && exec \"$@\"";
+
+        String printed = Command.of(
+                        "unshare",
+                        "--net",
+                        "--mount",
+                        "env",
+                        "LC_ALL=C",
+                        "sh",
+                        "-c",
+                        script,
+                        "sh",
+                        config.toString(),
+                        Jvm.JAVA,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        NameServerLookups.class.getName())
+                .check();
+
+        assertThat(printed.lines().filter(line -> line.contains(" -> ")).toList())
+                .as(printed)
+                .isEqualTo(List.of(
+                        "well -> 10.0.0.1",
+                        "SERVFAIL -> 10.0.0.1",
+                        "REFUSED -> 10.0.0.1",
+                        "closed -> 10.0.0.1",
+                        "NXDOMAIN -> java.net.UnknownHostException: peer.example: Name or service not known",
+                        "SERVFAIL after it -> java.net.UnknownHostException: peer.example: Temporary failure in name"
+                                + " resolution"));
+    }
+}

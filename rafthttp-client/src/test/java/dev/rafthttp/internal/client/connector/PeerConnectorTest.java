@@ -1,0 +1,141 @@
+package dev.rafthttp.internal.client.connector;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.eclipse.jetty.io.AbstractConnection;
+import org.eclipse.jetty.io.ClientConnectionFactory;
+import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.Transport;
+import org.eclipse.jetty.util.Promise;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class PeerConnectorTest {
+    private final PeerConnector connector = new PeerConnector((member, certificate) -> {});
+
+    @BeforeEach
+    void start() throws Exception {
+        connector.start();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        connector.stop();
+    }
+
+    @Test
+    void shouldCloseASocketThatIsBeingConnectedWhenItStops() throws Exception {
+        try (SocketChannel channel = SocketChannel.open()) {
+            connector.configure(channel);
+            assertThat(channel.isOpen()).isTrue();
+
+            connector.stop();
+
+            assertThat(channel.isOpen()).isFalse();
+        }
+    }
+
+    @Test
+    void shouldRefuseToConnectASocketWhenItHasStopped() throws Exception {
+        connector.stop();
+        try (SocketChannel channel = SocketChannel.open()) {
+            assertThatThrownBy(() -> connector.configure(channel)).isInstanceOf(ClosedChannelException.class);
+            assertThat(channel.isOpen()).isFalse();
+        }
+    }
+
+    /** While its network is down, a member dials several times per second, perhaps for days. */
+    @Test
+    void shouldForgetASocketWhenTheSystemRefusesToConnectItAtOnce() {
+        // TCP knows no route to a multicast address.
+        assertThat(connect(new InetSocketAddress("224.0.0.1", 2380))).isCompletedExceptionally();
+        assertThat(connector.sockets()).isZero();
+    }
+
+    @Test
+    void shouldMakeTlsReadyOnlyWhenItIsToConnectToAnHttpsUrl() {
+        SslContextFactory.Client tls = connector.getSslContextFactory();
+        assertThatThrownBy(tls::getSslContext).isInstanceOf(IllegalStateException.class);
+
+        connector.newSslClientConnectionFactory(tls, (endPoint, context) -> null);
+
+        assertThat(tls.newSSLEngine("peer", 443).getSSLParameters().getEndpointIdentificationAlgorithm())
+                .isEqualTo("HTTPS");
+    }
+
+    /** The system chooses the dialled port for one socket in some thousands. Here the test chooses it. */
+    @Test
+    void shouldLeaveThePortToItsOwnerWhenASocketReachesItself() {
+        InetSocketAddress peer = new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), FreeUrls.next().getPort());
+        connector.setBindAddress(peer);
+
+        assertThat(connect(peer))
+                .failsWithin(Duration.ofMinutes(1))
+                .withThrowableThat()
+                .withCauseInstanceOf(ConnectException.class);
+
+        await().untilAsserted(() -> assertThatCode(() -> new ServerSocket(peer.getPort(), 1, peer.getAddress()).close())
+                .doesNotThrowAnyException());
+    }
+
+    @Test
+    void shouldPrepareConnectionsOnTwoThreadsWhenManyComeAtOnce() throws IOException {
+        AtomicInteger begun = new AtomicInteger();
+        CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+        ClientConnectionFactory slow = (endPoint, context) -> {
+            begun.incrementAndGet();
+            mayEnd.join();
+            return new AbstractConnection(endPoint, Runnable::run) {
+                @Override
+                public void onFillable() {}
+            };
+        };
+        try (ServerSocket peer = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            for (int i = 0; i < 20; i++) {
+                connect(
+                        (InetSocketAddress) peer.getLocalSocketAddress(),
+                        Map.of(ClientConnectionFactory.CONTEXT_KEY, slow));
+            }
+
+            await().during(Duration.ofMillis(200))
+                    .untilAsserted(() -> assertThat(begun).hasValue(2));
+            mayEnd.complete(null);
+            await().untilAsserted(() -> assertThat(begun).hasValue(20));
+        } finally {
+            mayEnd.complete(null);
+        }
+    }
+
+    private CompletableFuture<Connection> connect(InetSocketAddress address) {
+        return connect(address, Map.of());
+    }
+
+    private CompletableFuture<Connection> connect(InetSocketAddress address, Map<String, Object> more) {
+        CompletableFuture<Connection> outcome = new CompletableFuture<>();
+        Map<String, Object> context = new HashMap<>(more);
+        context.put(Transport.CONTEXT_KEY, Transport.TCP_IP);
+        context.put(ClientConnector.CONNECTION_PROMISE_CONTEXT_KEY, Promise.from(outcome));
+        connector.connect(address, context);
+        return outcome;
+    }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.rafthttp.jetty;
-
-import org.jspecify.annotations.NullMarked;

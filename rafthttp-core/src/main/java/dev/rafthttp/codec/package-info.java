@@ -1,8 +1,0 @@
-/**
- * The two formats of streams, msgappv2 and message. Converts between bytes and {@code raftpb.Message}, without threads
- * or I/O.
- */
-@NullMarked
-package dev.rafthttp.codec;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,189 @@
+package dev.rafthttp.internal.codec;
+
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reads the msgappv2 stream, whose frames {@link MsgAppV2Encoder} describes; etcd's {@code msgAppV2Decoder}. From an
+ * AppEntries frame it restores the original MsgApp.
+ */
+public final class MsgAppV2Decoder extends AtomDecoder {
+    /** A list that has grown beyond this, for a frame with very many entries, is not used again. */
+    private static final int KEPT_ENTRIES = 1 << 14;
+
+    private final long local;
+    private final long remote;
+    private long term;
+    private long index;
+
+    private final Message.Builder message = Message.newBuilder();
+    private final EntryReader entryReader = new EntryReader();
+
+    /** For entries that {@link EntryReader} does not read, and for those of which only a part has arrived. */
+    private final Entry.Builder entry = Entry.newBuilder();
+
+    private List<Entry> entries = new ArrayList<>();
+    private Expected expected = Expected.TYPE;
+    private int length;
+
+    // Of the current AppEntries frame.
+    private long entryCount;
+    private long entryBytes;
+
+    /** The next atom. */
+    private enum Expected {
+        TYPE,
+        ENTRY_COUNT,
+        ENTRY_LENGTH,
+        ENTRY,
+        COMMIT,
+        MESSAGE_LENGTH,
+        MESSAGE
+    }
+
+    /**
+     * @param local the ID of the member that reads
+     * @param remote the ID of the member that writes
+     * @param budget charged with the memory that decoding takes
+     */
+    public MsgAppV2Decoder(long local, long remote, FrameLimits limits, MemoryBudget budget) {
+        super(limits, budget);
+        this.local = local;
+        this.remote = remote;
+    }
+
+    @Override
+    public boolean isAtFrameBoundary() {
+        return expected == Expected.TYPE;
+    }
+
+    @Override
+    boolean step(FrameSink out) {
+        return switch (expected) {
+            case TYPE -> type(out);
+            case ENTRY_COUNT -> entryCount();
+            case ENTRY_LENGTH -> entries();
+            case ENTRY -> entry();
+            case COMMIT -> commit(out);
+            case MESSAGE_LENGTH -> messageLength();
+            case MESSAGE -> message(out);
+        };
+    }
+
+    private boolean type(FrameSink out) {
+        int type = nextByte();
+        switch (type) {
+            case -1 -> {
+                return false;
+            }
+            case MsgAppV2Frame.LINK_HEARTBEAT -> out.linkHeartbeat();
+            case MsgAppV2Frame.APP_ENTRIES -> expected = Expected.ENTRY_COUNT;
+            case MsgAppV2Frame.MSG_APP -> expected = Expected.MESSAGE_LENGTH;
+            default -> throw new CorruptFrameException(offset() - 1, "frame type " + type + " is none of 0, 1 and 2");
+        }
+        return true;
+    }
+
+    private boolean entryCount() {
+        if (!hasLong()) {
+            return false;
+        }
+        entryCount = checkedCount("entries", takeLong(), Long.BYTES, DecodedSize.ENTRY_BYTES);
+        entryBytes = 0;
+        expectEntryOrCommit();
+        return true;
+    }
+
+    /** Reads entries for as long as they are ordinary and whole, in one step, because a frame may have many. */
+    private boolean entries() {
+        while (expected == Expected.ENTRY_LENGTH) {
+            if (!hasLong()) {
+                return false;
+            }
+            length = checkedLength("entry", takeLong(), entryCount * Long.BYTES + entryBytes);
+            entryBytes += length;
+            Entry next = entryInPlace(length, entryReader);
+            if (next == null) {
+                expected = Expected.ENTRY;
+            } else {
+                becomes(DecodedSize.ENTRY_BYTES + DecodedSize.DATA_BYTES + length);
+                add(next);
+            }
+        }
+        return true;
+    }
+
+    private boolean entry() {
+        if (!merge(length, entry, true)) {
+            return false;
+        }
+        add(DecodedSize.compact(entry.buildPartial(), length));
+        entry.clear();
+        return true;
+    }
+
+    private void add(Entry next) {
+        entries.add(next);
+        expectEntryOrCommit();
+    }
+
+    private void expectEntryOrCommit() {
+        expected = entries.size() < entryCount ? Expected.ENTRY_LENGTH : Expected.COMMIT;
+    }
+
+    private boolean commit(FrameSink out) {
+        if (!hasLong()) {
+            return false;
+        }
+        // All entries at once, so that the message's list has exactly the right size.
+        message.setType(MessageType.MsgApp)
+                .setFrom(remote)
+                .setTo(local)
+                .setTerm(term)
+                .setLogTerm(term)
+                .setIndex(index)
+                .addAllEntries(entries)
+                .setCommit(takeLong());
+        forgetEntries();
+        index += entryCount;
+        return deliver(out, message.buildPartial(), 1 + Long.BYTES + entryCount * Long.BYTES + entryBytes + Long.BYTES);
+    }
+
+    private void forgetEntries() {
+        if (entries.size() > KEPT_ENTRIES) {
+            entries = new ArrayList<>();
+        } else {
+            entries.clear();
+        }
+    }
+
+    private boolean messageLength() {
+        if (!hasLong()) {
+            return false;
+        }
+        length = checkedLength("message", takeLong(), 0);
+        expected = Expected.MESSAGE;
+        return true;
+    }
+
+    private boolean message(FrameSink out) {
+        if (!merge(length, message, false)) {
+            return false;
+        }
+        term = message.getTerm();
+        int count = message.getEntriesCount();
+        index = count == 0 ? message.getIndex() : message.getEntries(count - 1).getIndex();
+        return deliver(out, DecodedSize.compact(message.buildPartial(), length), 1L + Long.BYTES + length);
+    }
+
+    private boolean deliver(FrameSink out, Message whole, long bytes) {
+        message.clear();
+        expected = Expected.TYPE;
+        return give(whole, (int) Math.min(Integer.MAX_VALUE, bytes), out);
+    }
+}

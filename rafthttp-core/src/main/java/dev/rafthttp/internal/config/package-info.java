@@ -1,0 +1,5 @@
+/** A transport's validated options. */
+@NullMarked
+package dev.rafthttp.internal.config;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,183 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.stats.PeerLedger;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives Raft the messages of one peer. It counts them, refuses those that break a rule, puts proposals into a queue of
+ * their own, and drops everything while the peer is paused. Any thread.
+ */
+public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
+    private static final String NO_STAGE = "process returned null: expected TAKEN or a stage";
+
+    private final RaftCallback callback;
+    private final MemberId peer;
+    private final PeerLedger ledger;
+    private final MessageRules rules;
+    private final ProposalQueue proposals;
+    private volatile boolean paused;
+
+    /**
+     * @param callback the Raft node
+     * @param executor continues with the next proposals after Raft has taken one that it held
+     */
+    public Inbox(MemberId peer, TransportConfig config, RaftCallback callback, Executor executor, PeerLedger ledger) {
+        this.callback = callback;
+        this.peer = peer;
+        this.ledger = ledger;
+        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
+        this.proposals = new ProposalQueue(config.queueMessages(), config.queueBytes(), executor, this);
+    }
+
+    /**
+     * Takes a message that came on a stream, on the thread that reads it.
+     *
+     * @return {@link RaftCallback#TAKEN} if Raft or the queue of proposals has taken the message. Otherwise a stage
+     *     that is completed when Raft has taken it or failed to take it, and completed exceptionally if the failure was
+     *     an Error. Null if the message has been dropped and counted
+     */
+    @Override
+    public @Nullable CompletionStage<Void> take(Lane lane, Message m) {
+        if (paused) {
+            ledger.droppedReceived(lane, m, DropReason.PAUSED);
+            return null;
+        }
+        DropReason refused = rules.checkReceived(m, peer, lane);
+        if (refused != null) {
+            ledger.droppedReceived(lane, m, refused);
+            return null;
+        }
+        if (m.getType() != MessageType.MsgProp) {
+            return process(lane, m);
+        }
+        if (proposals.offer(m)) {
+            return RaftCallback.TAKEN;
+        }
+        // Raft is not told, because the peer can be reached.
+        ledger.droppedReceived(lane, m, DropReason.PROPOSALS_FULL);
+        return null;
+    }
+
+    /**
+     * Takes a message that came as a post.
+     *
+     * @return as {@link RaftCallback#process}
+     * @throws Exception if Raft threw it, or if the peer is paused
+     */
+    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
+    public CompletionStage<Void> takePost(Message m) throws Exception {
+        acceptPost(m);
+        try {
+            CompletionStage<Void> taken = process(callback, m, peer);
+            return taken == RaftCallback.TAKEN
+                    ? taken
+                    : taken.whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            postFailed(m, Failures.cause(failure));
+                        }
+                    });
+        } catch (Exception | Error e) {
+            postFailed(m, e);
+            throw e;
+        }
+    }
+
+    private void postFailed(Message m, Throwable failure) {
+        if (failure instanceof Error error) {
+            FatalErrors.report(error);
+        } else {
+            ledger.processFailed(Lane.PIPELINE, m.getType(), failure);
+        }
+    }
+
+    /**
+     * Counts a message that came as a post. The caller then gives it to Raft.
+     *
+     * @throws PeerUnreachableException if the peer is paused
+     */
+    public void acceptPost(Message m) {
+        if (paused) {
+            ledger.droppedReceived(Lane.PIPELINE, m, DropReason.PAUSED);
+            throw new PeerUnreachableException("peer " + peer + " is paused");
+        }
+        ledger.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message proposal) {
+        return process(Lane.MESSAGE, proposal);
+    }
+
+    @Override
+    public void dropped(Message proposal) {
+        ledger.droppedReceived(Lane.MESSAGE, proposal, DropReason.CLOSED);
+    }
+
+    /**
+     * Gives Raft a message, and checks that Raft does not return null.
+     *
+     * @throws Exception if Raft threw it
+     */
+    public static CompletionStage<Void> process(RaftCallback raft, Message m, MemberId sender) throws Exception {
+        return Objects.requireNonNull(raft.process(m, sender), NO_STAGE);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
+    private CompletionStage<Void> process(Lane lane, Message m) {
+        CompletionStage<Void> taken;
+        try {
+            taken = process(callback, m, peer);
+        } catch (Exception | Error e) {
+            return failed(lane, m, e);
+        }
+        return taken == RaftCallback.TAKEN
+                ? taken
+                : taken.exceptionallyCompose(failure -> failed(lane, m, Failures.cause(failure)));
+    }
+
+    /**
+     * Logs and counts that Raft has failed to take a message.
+     *
+     * @throws Error if that was the failure, which must end the stream
+     */
+    private CompletionStage<Void> failed(Lane lane, Message m, Throwable failure) {
+        if (failure instanceof Error error) {
+            FatalErrors.report(error);
+            throw error;
+        }
+        if (failure instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+        }
+        ledger.processFailed(lane, m.getType(), failure);
+        return RaftCallback.TAKEN;
+    }
+
+    /** Drops everything until {@code paused} is false again. */
+    public void setPaused(boolean paused) {
+        this.paused = paused;
+    }
+
+    @Override
+    public String toString() {
+        return "inbox of peer " + peer + ", " + proposals + (paused ? ", paused" : "");
+    }
+
+    /** Drops the proposals that wait for Raft. */
+    public void close() {
+        proposals.close();
+    }
+}

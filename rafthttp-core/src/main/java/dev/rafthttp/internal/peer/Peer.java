@@ -1,0 +1,519 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameEncoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.internal.codec.MsgAppV2Encoder;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.stats.PeerLedger;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One other member. Chooses the lane for each message to it, and connects the parts that receive from it; etcd's
+ * {@code peer} and, without streams, {@code remote}.
+ *
+ * <p>Any thread. The state is in the parts: a {@link StreamWriter} for each of the two lanes with streams, the
+ * {@link Pipeline}, the {@link InboundStreams}, the {@link Inbox}, and the {@link PeerLedger}, in which all others
+ * enter what happens.
+ */
+public final class Peer {
+    /**
+     * The largest MsgApp that may use the message lane while the msgapp lane is detached. A larger one goes by the
+     * pipeline, on a connection of its own, so that no heartbeat waits until it is written.
+     */
+    private static final int FALLBACK_BYTES = 64 << 10;
+
+    /**
+     * How many snapshots may be sent to the peer with their databases at the same time. Raft sends one and waits for
+     * it. But Raft, or another leader behind a relay, may send the next one while one that has stalled has not ended
+     * yet.
+     */
+    public static final int MAX_SNAPSHOTS = 8;
+
+    /** The most ticks per link heartbeat interval. This decides how late a heartbeat may be, or the end of a silent stream. */
+    private static final int TICKS_A_HEARTBEAT = 5;
+
+    /** A stream that has been silent for so many link heartbeats may belong to a process that has ended. */
+    private static final int ALIVE_HEARTBEATS = 2;
+
+    private final PeerEnvironment environment;
+    private final MemberId id;
+    private final Dialect dialect;
+    private final boolean remote;
+    private final UrlPicker urls;
+    private final PeerLedger ledger;
+    private final StreamWriter msgApp;
+    private final StreamWriter message;
+    private final Pipeline pipeline;
+    private final Inbox inbox;
+    private final InboundStreams inbound = new InboundStreams();
+    private final Contest contest;
+    private final Set<Runnable> trustChecks = ConcurrentHashMap.newKeySet();
+    private final MemoryBudget received;
+    private final Ticker ticker;
+
+    private volatile boolean paused;
+    private volatile boolean closed;
+
+    /**
+     * @param urls the peer's URLs
+     * @param dialect decides which member dials the streams
+     * @param remote whether the peer has no streams, and is reached only by the pipeline
+     * @throws IllegalArgumentException if there is no URL, or if one is not of the form {@code http://host:port}
+     */
+    public Peer(
+            PeerEnvironment environment, MemberId id, List<URI> urls, Dialect dialect, boolean remote, Poster poster) {
+        TransportConfig config = environment.config();
+        this.environment = environment;
+        this.id = id;
+        this.dialect = dialect;
+        this.remote = remote;
+        this.urls = new UrlPicker(urls);
+        this.received = environment.received().shareOf(Optional.of(id));
+        this.ledger = new PeerLedger(
+                config,
+                id,
+                this.urls::urls,
+                dialect,
+                environment.metrics(),
+                environment.coupler(),
+                environment.reports(),
+                environment.scheduler());
+        this.inbox = new Inbox(id, config, environment.callback(), environment.executor(), ledger);
+        this.msgApp = writer(StreamType.MSGAPP, new SendQueue(config.queueMessages(), config.queueBytes(), false));
+        this.message = writer(StreamType.MESSAGE, new SendQueue(config.queueMessages(), config.queueBytes(), true));
+        this.pipeline = new Pipeline(config, environment.scheduler(), poster, this.urls, ledger);
+        this.contest = new Contest(environment.scheduler(), this::hasStream, this::isAlive);
+        long interval = config.linkHeartbeatInterval().toNanos();
+        // A stream of etcd's dialect that opens during a pause must have its first tick in time, too.
+        long longestPause = Math.min(interval, config.readTimeout().toNanos() / TICKS_A_HEARTBEAT);
+        this.ticker = new Ticker(environment.scheduler(), interval / TICKS_A_HEARTBEAT, longestPause, this::tick);
+    }
+
+    private StreamWriter writer(StreamType type, SendQueue queue) {
+        boolean dialled = !remote && dialect == Dialect.PUSH;
+        return new StreamWriter(
+                type, dialled, queue, environment.config(), environment.scheduler(), environment.drainers(), ledger);
+    }
+
+    /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
+    public void start() {
+        ledger.started(this::status);
+        ticker.start();
+    }
+
+    private long tick(long nowNanos, boolean mayCut) {
+        msgApp.tick(mayCut);
+        message.tick(mayCut);
+        ledger.judge();
+        if (mayCut) {
+            inbound.tick(nowNanos);
+        }
+        return Math.min(inbound.restNanos(nowNanos), Math.min(msgApp.restNanos(nowNanos), message.restNanos(nowNanos)));
+    }
+
+    /**
+     * Sends a message on the right lane. Neither blocks nor throws. See {@code RaftTransport.send}.
+     *
+     * @return whether it was queued. If false, it has been dropped, counted and reported
+     */
+    public boolean send(Message m) {
+        int bytes = DecodedSize.weight(m);
+        Lane lane = lane(m.getType(), bytes);
+        DropReason refused = refusal(lane, bytes);
+        if (refused == null) {
+            refused = offer(lane, m, bytes);
+        }
+        if (refused != null) {
+            ledger.dropped(lane, m, refused);
+        }
+        return refused == null;
+    }
+
+    /**
+     * Sends a message as {@link #send} does, but if the queue of its lane is full, the message waits for room. There
+     * will be room when the peer reads, or when the stream closes and the next dial fails.
+     *
+     * @return {@link RaftCallback#TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
+     *     when it has been
+     */
+    public CompletionStage<Void> sendWhenRoom(Message m) {
+        int bytes = DecodedSize.weight(m);
+        Lane lane = lane(m.getType(), bytes);
+        StreamWriter writer = writerOf(lane);
+        if (writer == null || refusal(lane, bytes) != null) {
+            send(m);
+            return RaftCallback.TAKEN;
+        }
+        return writer.offerWhenRoom(m, bytes, MessageClass.of(m.getType()));
+    }
+
+    /** Chooses the lane of a message, only by its type, its size and the state of the streams. */
+    private Lane lane(MessageType type, int bytes) {
+        if (closed) {
+            // There are no streams any more. The message is counted on the lane that its type would normally use.
+            return remote ? Lane.PIPELINE : Lane.of(type);
+        }
+        if (type == MessageType.MsgApp && msgApp.isUsable()) {
+            return Lane.MSGAPP;
+        }
+        boolean isForMessageLane = type != MessageType.MsgSnap && message.isUsable() && !isLongFallback(type, bytes);
+        return isForMessageLane ? Lane.MESSAGE : Lane.PIPELINE;
+    }
+
+    /** Why a message must not be sent on a lane now; null if it may be. */
+    private @Nullable DropReason refusal(Lane lane, int bytes) {
+        if (closed) {
+            return DropReason.CLOSED;
+        }
+        if (paused) {
+            return DropReason.PAUSED;
+        }
+        TransportConfig config = environment.config();
+        int limit = lane == Lane.PIPELINE ? config.maxPostBytes() : config.maxMessageBytes();
+        return bytes > limit ? DropReason.TOO_LARGE : null;
+    }
+
+    /** Queues a message on a lane. Returns why it was not queued, or null if it was. */
+    private @Nullable DropReason offer(Lane lane, Message m, int bytes) {
+        StreamWriter writer = writerOf(lane);
+        if (writer == null) {
+            return pipeline.offer(m, bytes) ? null : DropReason.NO_ROUTE;
+        }
+        return writer.offer(m, bytes, MessageClass.of(m.getType())) ? null : DropReason.QUEUE_FULL;
+    }
+
+    /** The writer of a lane; null for the pipeline, which has none. */
+    private @Nullable StreamWriter writerOf(Lane lane) {
+        return switch (lane) {
+            case MSGAPP -> msgApp;
+            case MESSAGE -> message;
+            case PIPELINE -> null;
+        };
+    }
+
+    private boolean isLongFallback(MessageType type, int bytes) {
+        return type == MessageType.MsgApp
+                && bytes > FALLBACK_BYTES
+                && bytes <= environment.config().maxPostBytes();
+    }
+
+    /**
+     * Attaches a stream that this member writes to a lane. If the lane has a stream, that is closed.
+     *
+     * @param acknowledged whether the peer sends acknowledgements. If it does, silence means that it is dead
+     */
+    public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
+        return writer(type).attach(sink, encoder(type), acknowledged);
+    }
+
+    /** Whether a stream that this member writes is attached to a lane. */
+    public boolean isAttached(StreamType type) {
+        return writer(type).isAttached();
+    }
+
+    /** The writer of a lane's streams to the peer. */
+    StreamWriter writer(StreamType type) {
+        return switch (type) {
+            case MSGAPP -> msgApp;
+            case MESSAGE -> message;
+        };
+    }
+
+    private FrameEncoder encoder(StreamType type) {
+        return type == StreamType.MSGAPP
+                ? new MsgAppV2Encoder(environment.config().memberId().value(), id.value(), limits())
+                : new MessageEncoder();
+    }
+
+    private FrameDecoder decoder(StreamType type) {
+        return type == StreamType.MSGAPP
+                ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits(), received)
+                : new MessageDecoder(limits(), received);
+    }
+
+    private FrameLimits limits() {
+        return new FrameLimits(environment.config().maxMessageBytes());
+    }
+
+    /** Whether a lane has an open stream in one direction. */
+    public boolean hasStream(StreamType type, Direction direction) {
+        return direction == Direction.OUTBOUND ? writer(type).isAttached() : inbound.isOpen(type);
+    }
+
+    /**
+     * Whether a lane's stream has brought something lately. A peer sends a link heartbeat in each interval. Of a stream
+     * that this member writes, nothing is known.
+     */
+    private boolean isAlive(StreamType type, Direction direction) {
+        long silence =
+                ALIVE_HEARTBEATS * environment.config().linkHeartbeatInterval().toNanos();
+        return direction == Direction.INBOUND
+                && inbound.isAlive(type, environment.scheduler().nanoTime(), silence);
+    }
+
+    /**
+     * Decides about a stream that the peer asks for, which would replace the one it has.
+     *
+     * @return another process that claims to be the peer and has its streams, so that this stream must be refused;
+     *     empty if it may be opened
+     */
+    public Optional<StreamOrigin> rivalOf(StreamType type, Direction direction, StreamOrigin origin) {
+        Contest.Decision decision = contest.decide(type, direction, origin);
+        for (Contest.Slot loser : decision.losers()) {
+            closeStream(
+                    loser.type(),
+                    loser.direction(),
+                    new PeerUnreachableException("another process also claims to be member " + id));
+        }
+        return decision.rival();
+    }
+
+    /**
+     * Decides about a post of the peer.
+     *
+     * @return another process that claims to be the peer and has its streams, so that this post must be refused; empty
+     *     if it may be taken
+     */
+    public Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
+        return contest.rivalOfPost(origin);
+    }
+
+    /** The peer has answered a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
+    public void provedBy(@Nullable String instanceDigest) {
+        contest.provedBy(instanceDigest);
+    }
+
+    /**
+     * Runs a check now, and again whenever the peer's URLs, its name or the files of TLS may have changed.
+     *
+     * @param check closes a stream that the peer has dialled, if its certificate no longer speaks for the peer
+     * @return ends the checks
+     */
+    public Runnable whileTrusted(Runnable check) {
+        trustChecks.add(check);
+        check.run();
+        return () -> trustChecks.remove(check);
+    }
+
+    /** Runs the checks of {@link #whileTrusted}. */
+    public void closeUntrusted() {
+        trustChecks.forEach(Runnable::run);
+    }
+
+    /** As {@link PeerLedger#streamLine}. */
+    public Optional<String> streamLine(StreamType type) {
+        return ledger.streamLine(type);
+    }
+
+    /**
+     * Accepts a stream that the peer writes. If the peer already has one for that lane, that is closed.
+     *
+     * @param stream the connection from which the bytes come
+     * @param maxSilence how long the stream may bring no byte before it is closed
+     * @throws PeerUnreachableException if this peer has been removed meanwhile
+     */
+    public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence) {
+        StreamReceiver receiver = new StreamReceiver(
+                inbox, ledger, inbound, type, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
+        ledger.accepted();
+        inbound.opened(receiver);
+        if (closed) {
+            PeerUnreachableException gone = new PeerUnreachableException("peer " + id + " has been removed");
+            receiver.close(gone);
+            throw gone;
+        }
+        return receiver;
+    }
+
+    /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */
+    public boolean isReadByEtcd(StreamType type) {
+        return contest.isHeldWithoutInstance(type, Direction.OUTBOUND);
+    }
+
+    /** {@linkplain OutboundStream#finish Finishes} the stream that this member writes on a lane, if there is one. */
+    public void finishStream(StreamType type) {
+        writer(type).finish();
+    }
+
+    /** Closes a lane's stream in one direction, if there is one. */
+    public void closeStream(StreamType type, Direction direction, Throwable cause) {
+        if (direction == Direction.OUTBOUND) {
+            writer(type).detach(cause);
+        } else {
+            inbound.close(type, cause);
+        }
+    }
+
+    /**
+     * Takes a message that came as a post of this peer.
+     *
+     * @return {@link RaftCallback#TAKEN}, or a stage that is completed when Raft has taken the message, and completed
+     *     exceptionally if Raft fails to take it
+     * @throws Exception if Raft threw it, or if the peer is paused
+     */
+    public CompletionStage<Void> receivedPost(Message m) throws Exception {
+        return inbox.takePost(m);
+    }
+
+    /** Counts a message that came as a post of this peer, with a database or without, and was refused. */
+    public void refusedPost(Message m, DropReason reason) {
+        ledger.droppedReceived(Lane.PIPELINE, m, reason);
+    }
+
+    /** Counts a request that came in this peer's name without its certificate, and was refused. */
+    public void impersonated() {
+        ledger.impersonated();
+    }
+
+    /**
+     * Begins to send a snapshot with its database. The caller then does the sending.
+     *
+     * @param underWay how many snapshots are already being sent to the peer
+     * @throws RaftTransportException if it cannot be sent now. This has been counted and reported
+     */
+    public SnapshotDelivery sendingSnapshot(Message m, int underWay) {
+        int limit = environment.config().maxPostBytes();
+        if (closed) {
+            ledger.dropped(Lane.PIPELINE, m, DropReason.CLOSED);
+            throw new PeerUnreachableException("peer " + id + " has been removed or closed");
+        }
+        if (paused) {
+            ledger.dropped(Lane.PIPELINE, m, DropReason.PAUSED);
+            throw new PeerUnreachableException("peer " + id + " is paused");
+        }
+        if (DecodedSize.weight(m) > limit) {
+            ledger.dropped(Lane.PIPELINE, m, DropReason.TOO_LARGE);
+            throw new FrameTooLargeException("the message of the snapshot to peer " + id + " has "
+                    + m.getSerializedSize() + " bytes without its data, above the limit of " + limit);
+        }
+        if (underWay >= MAX_SNAPSHOTS) {
+            ledger.dropped(Lane.PIPELINE, m, DropReason.QUEUE_FULL);
+            throw new PeerUnreachableException(
+                    underWay + " snapshots are already being sent to peer " + id + ", which is the limit");
+        }
+        return new SnapshotDelivery(m, urls, environment.scheduler(), ledger);
+    }
+
+    /**
+     * Begins to receive a snapshot from the peer with its database.
+     *
+     * @throws PeerUnreachableException if the peer is paused
+     */
+    public SnapshotReceipt receivingSnapshot(Message m) {
+        inbox.acceptPost(m);
+        return new SnapshotReceipt(environment.scheduler(), ledger);
+    }
+
+    /** A dial of one of the peer's URLs has failed. The next dial uses another URL. */
+    public void dialFailed(StreamType type, URI url, RaftTransportException cause) {
+        urls.unreachable(url);
+        writer(type).dialFailed();
+        ledger.dialFailed(type, url, cause);
+    }
+
+    /** Keeps the result of a probe. */
+    public void probed(ProbeStatus status) {
+        ledger.probed(status);
+    }
+
+    /** Closes all streams in both directions, and drops the messages that are queued. */
+    public void close() {
+        closed = true;
+        ticker.close();
+        ledger.close();
+        PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
+        msgApp.close(DropReason.CLOSED, cause);
+        message.close(DropReason.CLOSED, cause);
+        pipeline.close();
+        inbox.close();
+        inbound.close(cause);
+    }
+
+    public MemberId id() {
+        return id;
+    }
+
+    /** Decides which member dials the streams. */
+    public Dialect dialect() {
+        return dialect;
+    }
+
+    /** Whether the peer has no streams, and is reached only by the pipeline. */
+    public boolean isRemote() {
+        return remote;
+    }
+
+    /** Picks the URL to dial. */
+    public UrlPicker urls() {
+        return urls;
+    }
+
+    /** Drops messages in both directions until {@code paused} is false again. */
+    public void setPaused(boolean paused) {
+        this.paused = paused;
+        inbox.setPaused(paused);
+    }
+
+    /** The time since which the peer has been active; empty if it is not active. */
+    public Optional<Instant> activeSince() {
+        return ledger.activeSince();
+    }
+
+    /** The peer's status now. */
+    public PeerStatus status() {
+        Map<Lane, LaneStatus> lanes = Map.of(
+                Lane.MSGAPP, msgApp.status(),
+                Lane.MESSAGE, message.status(),
+                Lane.PIPELINE, pipeline.status());
+        return new PeerStatus(
+                id,
+                urls.urls(),
+                dialect,
+                ledger.activeSince(),
+                remote,
+                paused,
+                lanes,
+                ledger.received(),
+                ledger.impersonations(),
+                ledger.follower(),
+                ledger.link(),
+                ledger.probe());
+    }
+
+    @Override
+    public String toString() {
+        return "peer " + id + " (" + dialect + ") at " + urls.urls() + (closed ? ", closed" : paused ? ", paused" : "")
+                + ", " + msgApp + ", " + message + ", " + pipeline + ", " + inbound;
+    }
+}

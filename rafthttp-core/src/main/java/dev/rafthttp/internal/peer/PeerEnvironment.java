@@ -1,0 +1,71 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.spi.relay.GuardedCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.util.Scheduler;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
+
+/**
+ * What all peers of a transport share.
+ *
+ * @param callback the Raft node, which takes messages
+ * @param reports reports all other events to the Raft node
+ * @param executor runs reports, proposals that Raft held, and the drainers. It must start a task even while others
+ *     block. It must not reject a task, not even while the transport closes, when it may run the task on the caller's
+ *     thread
+ * @param drainers write the lanes that senders do not write themselves
+ * @param random for jitter. Thread-safe
+ * @param received the memory that all streams and posts may take while they receive. Each peer has a share of it
+ */
+public record PeerEnvironment(
+        TransportConfig config,
+        RaftCallback callback,
+        RaftReports reports,
+        Scheduler scheduler,
+        Executor executor,
+        Drainers drainers,
+        RandomGenerator random,
+        TransportMetrics metrics,
+        StreamCoupler coupler,
+        MemoryBudget received) {
+
+    public PeerEnvironment {
+        metrics = GuardedMetrics.of(metrics, scheduler);
+        coupler = GuardedCoupler.of(coupler);
+    }
+
+    /** The environment of a new transport. */
+    public PeerEnvironment(
+            TransportConfig config,
+            RaftCallback callback,
+            Scheduler scheduler,
+            Executor executor,
+            RandomGenerator random,
+            TransportMetrics metrics,
+            StreamCoupler coupler,
+            MemoryBudget received) {
+        this(
+                config,
+                callback,
+                new RaftReports(callback, executor, scheduler),
+                scheduler,
+                executor,
+                Drainers.ofProcessors(executor, scheduler.nanoTime()),
+                random,
+                metrics,
+                coupler,
+                received);
+    }
+
+    /** The etcd version that is announced to peers. In a relay it may change. */
+    public ServerVersion announcedVersion() {
+        return coupler.announcedVersion().orElse(config.serverVersion());
+    }
+}

@@ -1,0 +1,33 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.MemberId;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The present peers, for the server, which receives from them. The client module's peer manager implements this. Any
+ * thread.
+ */
+public interface PeerRegistry {
+
+    /** Finds a peer or remote that was added and has not been removed. */
+    Optional<Peer> find(MemberId id);
+
+    /** All peers and remotes, in no order. */
+    List<Peer> all();
+
+    /**
+     * An unknown member has sent a request that names the member's own URLs. Makes the member a remote, if the
+     * configured policy and limit allow it.
+     *
+     * @param peerUrls the value of {@code X-PeerURLs}: URLs, separated by commas. Anything else is ignored
+     */
+    void introduced(MemberId id, String peerUrls);
+
+    /** Whether the transport has been started and not closed, so that streams may be accepted. */
+    boolean isRunning();
+
+    /** What distinguishes this process from another one with the same member ID. */
+    UUID instance();
+}

@@ -1,0 +1,394 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.NoRoomException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.stats.PeerLedger;
+import dev.rafthttp.internal.stats.Tally;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives one stream from a peer: decodes its bytes and gives the messages to Raft in order; etcd's
+ * {@code streamReader}, without the dialling.
+ *
+ * <p>One thread at a time brings bytes. While Raft holds a message that it has not taken yet, {@link #receive} takes no
+ * more bytes, and the caller does not read the connection. No thread blocks.
+ *
+ * <p>All streams of a lane share one {@link Turn}. When a new stream replaces an old one, it waits until Raft has taken
+ * the old stream's last message. So the lane's messages stay in order.
+ */
+public final class StreamReceiver implements FrameDecoder.FrameSink {
+    /**
+     * How many link heartbeats may come within a second. A peer sends a few per second, and this receiver must answer each. A flood
+     * of them costs a core. HTTP/2 servers limit pings for the same reason (CVE-2019-9512). When a connection that hung goes on, those
+     * of an hour may come at once.
+     */
+    private static final int MOST_LINK_HEARTBEATS = 10_000;
+
+    private final Taker taker;
+    private final PeerLedger ledger;
+    private final InboundStreams streams;
+    private final StreamType type;
+    private final FrameDecoder decoder;
+    private final InboundStream stream;
+    private final Turn turn;
+    private final Clock clock;
+    private final long maxSilenceNanos;
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    private final AtomicReference<Told> told = new AtomicReference<>(Told.NOTHING);
+    private volatile @Nullable Throwable closeCause;
+
+    /** Takes the messages of streams. */
+    @FunctionalInterface
+    public interface Taker {
+        /**
+         * Takes a message, on the thread that reads it, which then counts it. Must not block.
+         *
+         * @return {@link RaftCallback#TAKEN}; or, if Raft has no room yet, a stage that is completed when Raft has
+         *     taken the message; or null if the message has been dropped and counted
+         */
+        @Nullable CompletionStage<Void> take(Lane lane, Message message);
+    }
+
+    /**
+     * What the ledger has been told of the stream. It is told of the opening first and of the closing second, and the
+     * second call does not begin before the first has returned.
+     */
+    private enum Told {
+        NOTHING,
+        /** The reading thread is telling the ledger that the stream is open. */
+        OPENING,
+        /** The stream was closed during {@link #OPENING}. The reading thread tells that next. */
+        OPENING_CLOSED,
+        OPEN,
+        CLOSED
+    }
+
+    // The next six belong to the reading thread.
+
+    private final Tally received;
+
+    /** Completed when the coupler lets the stream be read; null before the first bytes. */
+    private @Nullable CompletableFuture<Void> readable;
+
+    /** Whether Raft is being called. It stays true if Raft threw an exception. */
+    private boolean withRaft;
+
+    /** How many link heartbeats had come when they were last compared with the clock, and when that was. */
+    private long checkedHeartbeats;
+
+    private long checkedNanos;
+
+    /** Completed when Raft has taken the last message; null if Raft has taken it. */
+    private @Nullable CompletionStage<Void> pending;
+
+    /** Whether Raft still holds the last message. Until it has taken it, this stream keeps the turn. */
+    private volatile boolean held;
+
+    // A stream counts as silent while it waits for bytes, not while Raft takes messages.
+    private volatile boolean receiving;
+    private volatile long waitingSinceNanos;
+
+    // Written by the reading thread or, while that does not read, by the thread that completes what Raft held. Any
+    // thread may read them.
+    private final AtomicLong delivered = new AtomicLong();
+    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong linkHeartbeats = new AtomicLong();
+
+    /**
+     * @param streams the peer's streams, which forget this one when it closes
+     * @param maxSilenceNanos how long the stream may bring no byte before it is closed
+     */
+    public StreamReceiver(
+            Taker taker,
+            PeerLedger ledger,
+            InboundStreams streams,
+            StreamType type,
+            FrameDecoder decoder,
+            InboundStream stream,
+            Clock clock,
+            long maxSilenceNanos) {
+        this.taker = taker;
+        this.ledger = ledger;
+        this.streams = streams;
+        this.type = type;
+        this.decoder = decoder;
+        this.stream = stream;
+        this.turn = streams.turn(type);
+        this.received = new Tally(type.lane(), ledger::received);
+        this.clock = clock;
+        this.maxSilenceNanos = maxSilenceNanos;
+        this.waitingSinceNanos = clock.nanoTime();
+        this.checkedNanos = waitingSinceNanos;
+    }
+
+    /**
+     * Takes the next bytes of the stream, and gives the messages that they complete to Raft. Stops when Raft holds a
+     * message.
+     *
+     * @return true if all bytes were taken. If false, the caller must not read on. After {@link InboundStream#resume}
+     *     it offers the remaining bytes of {@code in} again
+     * @throws CorruptFrameException if the bytes are not frames
+     * @throws FrameTooLargeException if a frame is above the limit, or would be after it is decoded
+     * @throws NoRoomException if there is no room for the frame beside everything else that is being received
+     * @throws PeerUnreachableException if the stream has been closed
+     */
+    public boolean receive(ByteBuffer in) {
+        receiving = true;
+        begin();
+        failIfClosed();
+        if (!isReadable() || held || !turn.take(this)) {
+            return false;
+        }
+        try {
+            decode(in);
+        } finally {
+            received.enter();
+            if (pending == null) {
+                turn.giveBack();
+            }
+        }
+        if (pending != null) {
+            hold(pending);
+            return false;
+        }
+        waitingSinceNanos = clock.nanoTime();
+        receiving = false;
+        return true;
+    }
+
+    /** Asks the coupler once. If it lets the stream wait, the reader is resumed later. */
+    private boolean isReadable() {
+        if (readable == null) {
+            readable = ledger.whenReadable(type).toCompletableFuture();
+        }
+        if (readable.isDone()) {
+            return true;
+        }
+        readable.thenRun(this::resume);
+        return false;
+    }
+
+    /** As {@link FrameDecoder#dueBytes}, for the next call of {@link #receive}. Called by the reading thread. */
+    public int dueBytes(int arriving) {
+        return decoder.dueBytes(arriving);
+    }
+
+    private void decode(ByteBuffer in) {
+        try {
+            decoder.decode(in, this);
+        } catch (CorruptFrameException | FrameTooLargeException e) {
+            ledger.corrupt(type);
+            throw e;
+        } catch (OutOfMemoryError e) {
+            if (withRaft) {
+                throw e;
+            }
+            throw new NoRoomException(
+                    "the frame at offset " + decoder.offset() + " does not fit in the heap of "
+                            + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Waits until Raft has taken the last message. */
+    private void hold(CompletionStage<Void> stage) {
+        pending = null;
+        held = true;
+        stage.whenComplete((taken, failure) -> release(failure));
+    }
+
+    /**
+     * Raft has taken the last message, or failed in a way that must end the stream. Any thread, while nothing is read.
+     */
+    private void release(@Nullable Throwable failure) {
+        if (failure == null) {
+            increment(delivered);
+        }
+        held = false;
+        turn.giveBack();
+        if (failure == null) {
+            resume();
+        } else {
+            close(Failures.cause(failure));
+        }
+    }
+
+    /** Lets the reader offer the remaining bytes again. Any thread. Does not block. */
+    void resume() {
+        stream.resume();
+    }
+
+    /**
+     * Whether the stream has brought a message or a link heartbeat, and has not been silent for this long since. While
+     * Raft holds a message, the connection is not read, so the stream soon no longer counts as alive.
+     */
+    boolean isAlive(long nowNanos, long silenceNanos) {
+        return delivered() + linkHeartbeats() > 0 && nowNanos - waitingSinceNanos < silenceNanos;
+    }
+
+    /** Closes the stream if nothing has come for too long. */
+    void tick(long nowNanos) {
+        if (!receiving) {
+            long silence = nowNanos - waitingSinceNanos;
+            if (silence >= maxSilenceNanos) {
+                close(new PeerUnreachableException("no byte for " + silence / 1_000_000 + " ms"));
+            }
+        }
+    }
+
+    /** For how long the stream cannot reach the last third of the silence that it may have. */
+    long restNanos(long nowNanos) {
+        return maxSilenceNanos / 3 * 2 - (receiving ? 0 : nowNanos - waitingSinceNanos);
+    }
+
+    /**
+     * Tells the ledger that the stream is open, if its first byte has not done so. Called by the thread that will read.
+     */
+    public void begin() {
+        if (told.get() != Told.NOTHING || !told.compareAndSet(Told.NOTHING, Told.OPENING)) {
+            return;
+        }
+        try {
+            ledger.begun(type);
+        } finally {
+            if (!told.compareAndSet(Told.OPENING, Told.OPEN)) {
+                tellEnd(Objects.requireNonNull(closeCause));
+            }
+        }
+    }
+
+    /**
+     * The peer has ended its body.
+     *
+     * @throws CorruptFrameException if the body ended within a frame
+     */
+    public void end() {
+        if (!decoder.isAtFrameBoundary()) {
+            ledger.corrupt(type);
+            throw new CorruptFrameException(decoder.offset(), "the stream ends within a frame");
+        }
+    }
+
+    /** Closes the stream. Raft is given no more messages, except one that it is just taking. Any thread. */
+    public void close(Throwable cause) {
+        if (closed.compareAndSet(false, true)) {
+            closeCause = cause;
+            try {
+                decoder.close();
+                stream.close(cause);
+            } finally {
+                Told before = told.getAndUpdate(now -> now == Told.OPENING ? Told.OPENING_CLOSED : Told.CLOSED);
+                if (before != Told.OPENING) {
+                    tellEnd(cause);
+                }
+                // A reader that waits for Raft now finds that the stream is closed.
+                resume();
+            }
+        }
+    }
+
+    private void tellEnd(Throwable cause) {
+        streams.closed(this);
+        ledger.ended(type, cause);
+    }
+
+    /**
+     * How many messages of this stream have been taken by Raft or by the queue of proposals. Dropped messages do not
+     * count.
+     */
+    public long delivered() {
+        return delivered.get();
+    }
+
+    /** How many messages of this stream have been dropped instead. */
+    public long refused() {
+        return refused.get();
+    }
+
+    /** How many link heartbeats this stream has brought. */
+    public long linkHeartbeats() {
+        return linkHeartbeats.get();
+    }
+
+    /** What the stream carries. */
+    public StreamType type() {
+        return type;
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
+    public boolean message(Message message, int encodedBytes) {
+        failIfClosed();
+        withRaft = true;
+        CompletionStage<Void> taken = taker.take(type.lane(), message);
+        withRaft = false;
+        if (taken == null) {
+            increment(refused);
+            return true;
+        }
+        received.add(message.getType(), encodedBytes);
+        if (taken == RaftCallback.TAKEN) {
+            increment(delivered);
+            return true;
+        }
+        pending = taken;
+        return false;
+    }
+
+    @Override
+    public void linkHeartbeat() {
+        failIfClosed();
+        increment(linkHeartbeats);
+        if (linkHeartbeats.getPlain() - checkedHeartbeats > MOST_LINK_HEARTBEATS) {
+            checkRate();
+        }
+    }
+
+    private void checkRate() {
+        long now = clock.nanoTime();
+        long nanos = now - checkedNanos;
+        if (nanos < TimeUnit.SECONDS.toNanos(1)) {
+            throw new CorruptFrameException(
+                    decoder.offset(),
+                    "more than " + MOST_LINK_HEARTBEATS + " link heartbeats within " + nanos / 1_000_000
+                            + " ms: expected at most as many in a second");
+        }
+        checkedHeartbeats = linkHeartbeats.getPlain();
+        checkedNanos = now;
+    }
+
+    /** Without an atomic operation, since there is one writer at a time. */
+    private static void increment(AtomicLong count) {
+        count.setRelease(count.getPlain() + 1);
+    }
+
+    void failIfClosed() {
+        if (closed.get()) {
+            throw new PeerUnreachableException("the stream has been closed");
+        }
+    }
+
+    @Override
+    public String toString() {
+        return type.label() + " stream, " + delivered + " messages delivered" + (held ? ", Raft holds the next" : "")
+                + (closed.get() ? ", closed" : "");
+    }
+}

@@ -1,0 +1,111 @@
+package dev.rafthttp.internal.protocol;
+
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.MemberId;
+
+/** The names on the wire: paths, headers, and etcd's words for refusals. */
+public final class Protocol {
+    // WIRE: all of these are compared byte for byte by etcd members or their tests.
+
+    /** A {@code POST} with one message. */
+    public static final String PIPELINE_PATH = "/raft";
+    /** A {@code POST} with a message and its database. */
+    public static final String SNAPSHOT_PATH = "/raft/snapshot";
+    /** A probe. */
+    public static final String PROBING_PATH = "/raft/probing";
+    /** The versions of a member and of its cluster. etcd's leader asks every member for them. */
+    public static final String VERSION_PATH = "/version";
+    /** The list of members. An etcd member that joins asks for it. */
+    public static final String MEMBERS_PATH = "/members";
+    /** Whether the cluster is being changed to an older version of etcd. An etcd member that joins asks for it. */
+    public static final String DOWNGRADE_ENABLED_PATH = "/downgrade/enabled";
+    /** The beginning of all paths of streams. */
+    public static final String STREAM_PATH = "/raft/stream";
+    /** Push dialect: the writer sends msgappv2 frames in the body. */
+    public static final String PUSH_MSGAPP_PATH = STREAM_PATH + "/msgappv2";
+    /** Push dialect: the writer sends message frames in the body. */
+    public static final String PUSH_MESSAGE_PATH = STREAM_PATH + "/message";
+
+    /** etcd's dialect: followed by the ID of the reader, which asks for its messages as msgappv2 frames. */
+    public static final String PULL_MSGAPP_PATH = STREAM_PATH + "/msgapp";
+    /** etcd's dialect: the same for message frames. */
+    public static final String PULL_MESSAGE_PATH = STREAM_PATH + "/message";
+
+    /** The sender's member ID. */
+    public static final String SERVER_FROM = "X-Server-From";
+    /** The sender's version, in requests and in the responses of streams. */
+    public static final String SERVER_VERSION = "X-Server-Version";
+    /** The lowest version the sender works with. */
+    public static final String MIN_CLUSTER_VERSION = "X-Min-Cluster-Version";
+    /** The sender's cluster ID. */
+    public static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
+    /** The sender's own URLs, comma-separated. */
+    public static final String PEER_URLS = "X-PeerURLs";
+    /**
+     * A UUID of the sender's process, which changes with each restart.
+     *
+     * <p>WIRE: this header is ours. etcd members neither send nor read it.
+     */
+    public static final String INSTANCE = "X-Rafthttp-Instance";
+    /**
+     * In the response to a probe: the SHA-256 of the responder's {@link #INSTANCE}, in hexadecimal. It tells which process is at
+     * a member's URL, without giving away the value that would let others pass for it.
+     *
+     * <p>WIRE: this header is ours.
+     */
+    public static final String INSTANCE_DIGEST = "X-Rafthttp-Instance-Digest";
+
+    /**
+     * Extensions of the push dialect, separated by commas: in the request those that the sender offers, in the response those of
+     * them that are in use. Unknown ones are ignored.
+     *
+     * <p>WIRE: this header is ours.
+     */
+    public static final String EXTENSIONS = "X-Rafthttp-Extensions";
+
+    /**
+     * An {@linkplain #EXTENSIONS extension}: each acknowledgement is three u64 instead of one, the messages delivered, the
+     * messages refused, and the link heartbeats read since the stream began.
+     */
+    public static final String FULL_ACKS = "full-acks";
+
+    /** The member for which a stream is meant. */
+    public static final String RAFT_TO = "X-Raft-To";
+
+    /** Content type of {@code POST /raft}. */
+    public static final String PROTOBUF = "application/protobuf";
+    /** Content type of streams and of {@code POST /raft/snapshot}. */
+    public static final String OCTETS = "application/octet-stream";
+
+    /** 412. */
+    public static final String INCOMPATIBLE_VERSION = "incompatible version";
+    /** 412. */
+    public static final String CLUSTER_ID_MISMATCH = "cluster ID mismatch";
+    /** 412. Ours, because etcd has only one dialect. The sender is configured as a peer of the other dialect. */
+    public static final String DIALECT_MISMATCH = "dialect mismatch";
+
+    /** 412. */
+    public static final String TO_FIELD_MISMATCH = "to field mismatch";
+    /** 404. */
+    public static final String INVALID_PATH = "invalid path";
+    /** 404. */
+    public static final String INVALID_FROM = "invalid from";
+    /** 404. */
+    public static final String SENDER_NOT_FOUND = "error sender not found";
+    /** 410, on a stream. */
+    public static final String REMOVED_MEMBER = "removed member";
+    /** 403, on a post. */
+    public static final String POST_FROM_REMOVED_MEMBER = "cannot process message from removed member";
+    /** 503. Another process uses the sender's member ID, too. */
+    public static final String MEMBER_CONTESTED = "two processes say that they are this member";
+
+    private Protocol() {}
+
+    /** In etcd's dialect, the path at which {@code reader} asks a peer for a stream. */
+    public static String pullPath(StreamType type, MemberId reader) {
+        return switch (type) {
+            case MSGAPP -> PULL_MSGAPP_PATH + "/" + reader;
+            case MESSAGE -> PULL_MESSAGE_PATH + "/" + reader;
+        };
+    }
+}

@@ -1,0 +1,115 @@
+package dev.rafthttp.internal.stats;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.LogLimiter;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs dropped messages to and from a peer: one line per interval for each reason. While the peer cannot be reached, Raft
+ * continues to send to it. So the messages that are dropped for that reason cost only one line at the beginning, and one
+ * with their number at the end. Any thread.
+ */
+final class DropLog {
+    private static final Logger LOG = LoggerFactory.getLogger(DropLog.class);
+
+    private final MemberId local;
+    private final MemberId peer;
+    private final Map<DropReason, LogLimiter> logs = new EnumMap<>(DropReason.class);
+    private final LogLimiter outageLog;
+    private final AtomicLong unreachable = new AtomicLong();
+
+    /** Whether a line says that the peer cannot be reached, and none yet that it can be reached again. */
+    private final AtomicBoolean told = new AtomicBoolean();
+
+    DropLog(MemberId local, MemberId peer, Clock clock) {
+        this.local = local;
+        this.peer = peer;
+        this.outageLog = new LogLimiter(clock::nanoTime);
+        for (DropReason reason : DropReason.values()) {
+            logs.put(reason, new LogLimiter(clock::nanoTime));
+        }
+    }
+
+    /** Logs a message to the peer that was dropped. */
+    void sending(Lane lane, Message m, DropReason reason) {
+        switch (reason) {
+            case STREAM_LOST, UNREACHABLE, NO_ROUTE -> unreachable(lane, m, reason);
+            default -> dropped("to", lane, m, reason);
+        }
+    }
+
+    private void unreachable(Lane lane, Message m, DropReason reason) {
+        unreachable.incrementAndGet();
+        if (!told.get() && outageLog.acquire() >= 0 && told.compareAndSet(false, true)) {
+            LOG.warn(
+                    "dropped {} of {} bytes to peer {} ({} lane): {}; others are only counted until the peer can be"
+                            + " reached again",
+                    m.getType(),
+                    m.getSerializedSize(),
+                    peer,
+                    lane.label(),
+                    reason.label());
+        }
+    }
+
+    /** The peer can be reached. */
+    void reached() {
+        // Also without a line, or the next outage would count the messages of this one.
+        long dropped = unreachable.getAndSet(0);
+        if (told.compareAndSet(true, false)) {
+            LOG.info("peer {} can be reached again; {} messages to it were dropped meanwhile", peer, dropped);
+        }
+    }
+
+    /** Logs a message of the peer that was dropped because Raft is too slow. */
+    void received(Lane lane, Message m, DropReason reason) {
+        dropped("from", lane, m, reason);
+    }
+
+    private void dropped(String direction, Lane lane, Message m, DropReason reason) {
+        long suppressed = acquire(reason);
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "dropped {} of {} bytes {} peer {} ({} lane): {}; {} more since the last such line",
+                    m.getType(),
+                    m.getSerializedSize(),
+                    direction,
+                    peer,
+                    lane.label(),
+                    reason.label(),
+                    suppressed);
+        }
+    }
+
+    /** Logs a message that came on a stream of the peer and breaks a rule. */
+    void refused(Lane lane, Message m, DropReason reason) {
+        long suppressed = acquire(reason);
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "refused {} from member {} to member {}, which came to member {} on the {} stream of peer {}: {};"
+                            + " {} more since the last such line",
+                    m.getType(),
+                    Long.toHexString(m.getFrom()),
+                    Long.toHexString(m.getTo()),
+                    local,
+                    lane.label(),
+                    peer,
+                    reason.label(),
+                    suppressed);
+        }
+    }
+
+    private long acquire(DropReason reason) {
+        LogLimiter limiter = logs.get(reason);
+        return limiter == null ? -1 : limiter.acquire();
+    }
+}

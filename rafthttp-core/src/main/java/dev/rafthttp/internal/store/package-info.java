@@ -1,0 +1,5 @@
+/** The lock of a folder. */
+@NullMarked
+package dev.rafthttp.internal.store;
+
+import org.jspecify.annotations.NullMarked;

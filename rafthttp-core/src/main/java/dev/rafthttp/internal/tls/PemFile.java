@@ -1,0 +1,61 @@
+package dev.rafthttp.internal.tls;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/** The blocks of a PEM file, RFC 7468; text between them is ignored, because openssl writes some. */
+record PemFile(List<Block> blocks) {
+    private static final String BEGIN = "-----BEGIN ";
+    private static final String END = "-----END ";
+    private static final String DASHES = "-----";
+
+    /** How OpenSSL's old formats mark an encrypted key, RFC 1421. */
+    private static final String ENCRYPTED = "Proc-Type: 4,ENCRYPTED";
+
+    /** @param text the lines between BEGIN and END */
+    record Block(String label, String text) {
+        boolean isEncrypted() {
+            return label.startsWith("ENCRYPTED ") || text.contains(ENCRYPTED);
+        }
+
+        byte[] bytes() throws UnusableException {
+            try {
+                return Base64.getDecoder().decode(text.replaceAll("\\s", ""));
+            } catch (IllegalArgumentException e) {
+                throw new UnusableException("holds a " + label + " that is not Base64: " + e.getMessage());
+            }
+        }
+    }
+
+    static PemFile parse(byte[] content) throws UnusableException {
+        String text = new String(content, StandardCharsets.ISO_8859_1);
+        List<Block> blocks = new ArrayList<>();
+        int begin = text.indexOf(BEGIN);
+        if (begin < 0) {
+            throw new UnusableException("is not PEM: there is no \"-----BEGIN\" in it");
+        }
+        while (begin >= 0) {
+            int labelEnd = text.indexOf(DASHES, begin + BEGIN.length());
+            int start = labelEnd + DASHES.length();
+            int end = text.indexOf(END, start);
+            if (labelEnd < 0 || end < 0) {
+                throw new UnusableException("is cut: its last block has no end");
+            }
+            String label = text.substring(begin + BEGIN.length(), labelEnd);
+            // The first END must be the block's own. If each block searched further, the time would grow with the
+            // square of the file's length.
+            if (!text.startsWith(label + DASHES, end + END.length())) {
+                throw new UnusableException("is cut: a " + label + " has no end");
+            }
+            blocks.add(new Block(label, text.substring(start, end)));
+            begin = text.indexOf(BEGIN, end + END.length() + label.length() + DASHES.length());
+        }
+        return new PemFile(blocks);
+    }
+
+    List<Block> labelled(String suffix) {
+        return blocks.stream().filter(block -> block.label().endsWith(suffix)).toList();
+    }
+}

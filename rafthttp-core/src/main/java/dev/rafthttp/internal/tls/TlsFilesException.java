@@ -1,0 +1,20 @@
+package dev.rafthttp.internal.tls;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Some files of peer TLS cannot be used. The message names each of them, and says why. */
+public final class TlsFilesException extends IOException {
+    private final transient List<TlsMistake> errors;
+
+    TlsFilesException(List<TlsMistake> errors) {
+        super(errors.stream().map(TlsMistake::toString).collect(Collectors.joining("; ")));
+        this.errors = List.copyOf(errors);
+    }
+
+    /** One for each file that cannot be used; 1 or more. */
+    public List<TlsMistake> errors() {
+        return errors;
+    }
+}

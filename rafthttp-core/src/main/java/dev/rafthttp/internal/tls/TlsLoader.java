@@ -1,0 +1,143 @@
+package dev.rafthttp.internal.tls;
+
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.util.SafeFiles;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the files of peer TLS once, and collects what is wrong with each. Used by one thread. */
+final class TlsLoader {
+    /** A CA bundle of a whole operating system is a quarter of this. */
+    static final int MAX_FILE_BYTES = 1 << 20;
+
+    private final PeerTls tls;
+    private final MessageDigest digest = sha256();
+    private final Map<TlsFile, TlsMistake> errors = new EnumMap<>(TlsFile.class);
+
+    TlsLoader(PeerTls tls) {
+        this.tls = tls;
+    }
+
+    TlsMaterial load() throws TlsFilesException {
+        Optional<PemFile> certificatePem = read(TlsFile.CERTIFICATE, tls.certFile());
+        Optional<PemFile> keyPem = read(TlsFile.KEY, tls.keyFile());
+        Optional<PemFile> trustedPem = tls.trustedCaFile().flatMap(path -> read(TlsFile.TRUSTED_CA, path));
+        List<X509Certificate> chain = certificates(TlsFile.CERTIFICATE, tls.certFile(), certificatePem);
+        PrivateKey key = chain.isEmpty() ? null : key(keyPem, chain.get(0));
+        List<X509Certificate> trusted = tls.trustedCaFile()
+                .map(path -> certificates(TlsFile.TRUSTED_CA, path, trustedPem))
+                .orElse(List.of());
+        RevokedCertificates revoked =
+                tls.crlFile().map(path -> revoked(path, trusted)).orElse(RevokedCertificates.NONE);
+        if (key == null || !errors.isEmpty()) {
+            throw new TlsFilesException(new ArrayList<>(errors.values()));
+        }
+        return new TlsMaterial(
+                fingerprint(),
+                chain.get(0),
+                new OwnCertificate(chain, key),
+                PeerTrust.of(trusted, tls.allowed(), revoked));
+    }
+
+    /** A hash of the bytes in all files; empty if a file cannot be read. */
+    static Optional<String> fingerprint(PeerTls tls) {
+        TlsLoader reader = new TlsLoader(tls);
+        try {
+            reader.content(TlsFile.CERTIFICATE, tls.certFile());
+            reader.content(TlsFile.KEY, tls.keyFile());
+            if (tls.trustedCaFile().isPresent()) {
+                reader.content(TlsFile.TRUSTED_CA, tls.trustedCaFile().get());
+            }
+            if (tls.crlFile().isPresent()) {
+                reader.content(TlsFile.CRL, tls.crlFile().get());
+            }
+            return Optional.of(reader.fingerprint());
+        } catch (IOException | UnusableException toldOfByLoad) {
+            return Optional.empty();
+        }
+    }
+
+    private String fingerprint() {
+        return HexFormat.of().formatHex(digest.digest());
+    }
+
+    private byte[] content(TlsFile file, Path path) throws IOException, UnusableException {
+        byte[] content = content(path);
+        digest.update((byte) file.ordinal());
+        digest.update(content);
+        return content;
+    }
+
+    static byte[] content(Path path) throws IOException, UnusableException {
+        return SafeFiles.read(path, MAX_FILE_BYTES)
+                .orElseThrow(() -> new UnusableException("has more than " + MAX_FILE_BYTES + " bytes"));
+    }
+
+    private Optional<PemFile> read(TlsFile file, Path path) {
+        return read(file, path, PemFile::parse);
+    }
+
+    private RevokedCertificates revoked(Path path, List<X509Certificate> trusted) {
+        return read(TlsFile.CRL, path, content -> RevokedCertificates.read(content, trusted))
+                .orElse(RevokedCertificates.NONE);
+    }
+
+    private interface Format<T> {
+        T parse(byte[] content) throws UnusableException;
+    }
+
+    private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
+        try {
+            return Optional.of(format.parse(content(file, path)));
+        } catch (NoSuchFileException e) {
+            error(file, path, "is not there");
+        } catch (IOException e) {
+            error(file, path, "cannot be read: " + e);
+        } catch (UnusableException e) {
+            error(file, path, e.problem());
+        }
+        return Optional.empty();
+    }
+
+    private List<X509Certificate> certificates(TlsFile file, Path path, Optional<PemFile> pem) {
+        try {
+            return pem.isEmpty() ? List.of() : Certificates.read(pem.get());
+        } catch (UnusableException e) {
+            error(file, path, e.problem());
+            return List.of();
+        }
+    }
+
+    private @Nullable PrivateKey key(Optional<PemFile> pem, X509Certificate of) {
+        try {
+            return pem.isEmpty() ? null : PrivateKeys.read(pem.get(), of.getPublicKey());
+        } catch (UnusableException e) {
+            error(TlsFile.KEY, tls.keyFile(), e.problem());
+            return null;
+        }
+    }
+
+    private void error(TlsFile file, Path path, String problem) {
+        errors.putIfAbsent(file, new TlsMistake(file, path, problem));
+    }
+
+    private static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package dev.rafthttp.internal.util;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes text from outside safe for a log line or an error: such text must neither begin a line of its own nor contain
+ * commands for the terminal.
+ */
+public final class LogText {
+    /**
+     * All characters that are not safe, to be put between the brackets of a regular expression: the control characters
+     * of ASCII and of C1, where U+009B begins a terminal's command as ESC does, and the characters that break a line or
+     * change its direction.
+     */
+    public static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
+
+    private static final Pattern RUN_OF_CONTROLS = Pattern.compile("[" + CONTROLS + "]+");
+
+    private static final int QUOTED_CHARACTERS = 64;
+
+    private LogText() {}
+
+    /** The text on one line, with one blank for each run of such characters. */
+    public static String oneLine(String text) {
+        return RUN_OF_CONTROLS.matcher(text).replaceAll(" ");
+    }
+
+    /** A value from the network in quotes, on one line, and cut after 64 characters; {@code (none)} for null. */
+    public static String quoted(@Nullable String value) {
+        if (value == null) {
+            return "(none)";
+        }
+        String line = oneLine(value);
+        return line.length() <= QUOTED_CHARACTERS
+                ? '"' + line + '"'
+                : '"' + line.substring(0, QUOTED_CHARACTERS) + "\"…";
+    }
+}

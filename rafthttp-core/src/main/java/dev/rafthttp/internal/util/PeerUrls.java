@@ -1,0 +1,72 @@
+package dev.rafthttp.internal.util;
+
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Checks peer URLs, which must be {@code http://host:port} or {@code https://host:port}, as in etcd. */
+public final class PeerUrls {
+    private PeerUrls() {}
+
+    /**
+     * Checks the URLs of one peer.
+     *
+     * @return an immutable copy, with the schemes in lower case
+     * @throws IllegalArgumentException if there is none, or one is not of the form {@code http(s)://host:port}
+     */
+    public static List<URI> check(List<URI> urls) {
+        if (urls.isEmpty()) {
+            throw new IllegalArgumentException("a peer needs at least one URL");
+        }
+        for (URI url : urls) {
+            errorIn(url).ifPresent(error -> {
+                throw new IllegalArgumentException(error);
+            });
+        }
+        return urls.stream().map(PeerUrls::withLowerCaseScheme).toList();
+    }
+
+    /** WIRE: etcd takes a scheme in any case, and derives IDs from it in lower case. */
+    public static URI withLowerCaseScheme(URI url) {
+        String scheme = url.getScheme();
+        return scheme == null
+                ? url
+                : URI.create(scheme.toLowerCase(Locale.ROOT) + url.toString().substring(scheme.length()));
+    }
+
+    public static Optional<String> errorIn(URI url) {
+        return reasonAgainst(url)
+                .map(reason ->
+                        "peer URL \"" + url + "\" is not of the form http://host:port or https://host:port: " + reason);
+    }
+
+    /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */
+    public static Optional<String> reasonAgainst(URI url) {
+        if (!"http".equalsIgnoreCase(url.getScheme()) && !"https".equalsIgnoreCase(url.getScheme())) {
+            return Optional.of("its scheme is neither http nor https");
+        }
+        if (url.isOpaque()) {
+            return Optional.of("it has no host");
+        }
+        String authority = url.getRawAuthority();
+        if (authority != null && authority.contains("@")) {
+            return Optional.of("it has a user");
+        }
+        UrlHost host;
+        try {
+            host = UrlHost.of(url);
+        } catch (IllegalArgumentException e) {
+            return Optional.ofNullable(e.getMessage());
+        }
+        if (host.port() <= 0) {
+            return Optional.of(host.port() < 0 ? "it has no port" : "its port is 0");
+        }
+        if (!url.getRawPath().isEmpty() && !url.getRawPath().equals("/")) {
+            return Optional.of("it has a path");
+        }
+        return url.getRawQuery() != null || url.getRawFragment() != null
+                ? Optional.of("it has a query or a fragment")
+                : Optional.empty();
+    }
+}

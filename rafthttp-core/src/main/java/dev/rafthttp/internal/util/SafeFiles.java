@@ -1,0 +1,57 @@
+package dev.rafthttp.internal.util;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+
+/** Reads files within a limit, and makes changes of folders durable. Every method blocks. */
+public final class SafeFiles {
+    private SafeFiles() {}
+
+    /** The content of a file; empty if it has more than {@code maxBytes}. Pipes and devices do not tell their size before. */
+    public static Optional<byte[]> read(Path file, int maxBytes) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] content = in.readNBytes(maxBytes);
+            return in.read() < 0 ? Optional.of(content) : Optional.empty();
+        }
+    }
+
+    /** Creates a folder and its parents, if they do not exist, so that they survive a power cut. */
+    public static void createFolder(Path folder) throws IOException {
+        Path absolute = folder.toAbsolutePath();
+        Path parent = absolute.getParent();
+        // Checked first, because createDirectories fails for a symbolic link to a folder.
+        if (parent != null && !Files.isDirectory(absolute)) {
+            createFolder(parent);
+            Files.createDirectories(absolute);
+            sync(parent);
+        }
+    }
+
+    /** Renames a file whose content has been synced, in one step that survives a power cut. */
+    public static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        sync(to.toAbsolutePath().resolveSibling(""));
+    }
+
+    /** Deletes a file, so that it stays deleted after a power cut. Returns whether there was one. */
+    public static boolean delete(Path file) throws IOException {
+        boolean existed = Files.deleteIfExists(file);
+        sync(file.toAbsolutePath().resolveSibling(""));
+        return existed;
+    }
+
+    /** A file's name is as durable as its folder. Only POSIX systems open one to sync it; others do so by themselves. */
+    private static void sync(Path folder) throws IOException {
+        if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            try (FileChannel opened = FileChannel.open(folder, StandardOpenOption.READ)) {
+                opened.force(true);
+            }
+        }
+    }
+}

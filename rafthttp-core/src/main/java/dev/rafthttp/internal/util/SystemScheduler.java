@@ -1,0 +1,86 @@
+package dev.rafthttp.internal.util;
+
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import java.time.Instant;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The system's clocks, and one thread for the scheduled tasks of a whole transport. */
+public final class SystemScheduler implements Scheduler, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SystemScheduler.class);
+
+    private final ScheduledThreadPoolExecutor executor;
+
+    /** @param threadName the name of the thread, which is a daemon */
+    public SystemScheduler(String threadName) {
+        executor = new ScheduledThreadPoolExecutor(1, task -> {
+            Thread thread = new Thread(task, threadName);
+            thread.setDaemon(true);
+            return thread;
+        });
+        executor.setRemoveOnCancelPolicy(true);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.now();
+    }
+
+    @Override
+    public Cancellable schedule(Runnable task, long delayNanos) {
+        return submit(task, guarded -> executor.schedule(guarded, delayNanos, TimeUnit.NANOSECONDS));
+    }
+
+    @Override
+    public Cancellable repeat(Runnable task, long delayNanos, long periodNanos) {
+        return submit(
+                task,
+                guarded -> executor.scheduleWithFixedDelay(guarded, delayNanos, periodNanos, TimeUnit.NANOSECONDS));
+    }
+
+    private static Cancellable submit(Runnable task, Function<Runnable, Future<?>> submission) {
+        try {
+            Future<?> future = submission.apply(() -> run(task));
+            return () -> future.cancel(false);
+        } catch (RejectedExecutionException closed) {
+            LOG.debug("a task is not run, because the scheduler is closed: {}", task);
+            return Cancellable.NONE;
+        }
+    }
+
+    /** Must not throw, because the executor does not repeat a task that has thrown. */
+    private static void run(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            try {
+                LOG.error("a scheduled task failed; other tasks are not affected", e);
+            } catch (OutOfMemoryError notLogged) {
+                // There is no memory for a line either. The next run matters more than the line.
+            }
+        }
+    }
+
+    /** Ends the thread. Tasks that have not begun will not run. */
+    @Override
+    public void close() {
+        executor.shutdownNow();
+    }
+
+    @Override
+    public String toString() {
+        return "scheduler, " + executor.getQueue().size() + " tasks waiting"
+                + (executor.isShutdown() ? ", closed" : "");
+    }
+}

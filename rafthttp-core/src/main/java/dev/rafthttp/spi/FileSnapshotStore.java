@@ -1,0 +1,232 @@
+package dev.rafthttp.spi;
+
+import dev.rafthttp.internal.util.SafeFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Keeps each database in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
+ *
+ * <p>A database is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
+ * is whole. A later one of the same term and index replaces it; whoever reads the earlier goes on reading that. Nothing is
+ * removed but by {@link #delete}.
+ *
+ * <p>Databases do not fill the disk, which Raft's log may need: those that would take the last part of it, or go beyond a
+ * quota of the folder, are refused.
+ */
+public final class FileSnapshotStore implements SnapshotStore {
+    private static final String TEMPORARY_PREFIX = "receiving-";
+    private static final String TEMPORARY_SUFFIX = ".tmp";
+    private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    /** How much is written before the room is looked at again. */
+    private static final long BETWEEN_LOOKS = 4 << 20;
+
+    /** What stays free on the disk: a twentieth, or this. */
+    private static final long MOST_KEPT_FREE = 1 << 30;
+
+    private static final int SHARE_KEPT_FREE = 20;
+
+    private final Path folder;
+    private final long maxBytes;
+
+    /** As {@link #FileSnapshotStore(Path, long)}, without a quota. */
+    public FileSnapshotStore(Path folder) {
+        this(folder, Long.MAX_VALUE);
+    }
+
+    /**
+     * Makes the folder if there is none, and removes from it what a crash left half received.
+     *
+     * @param maxBytes of all databases in the folder together, give or take a few MiB for each that is being received
+     * @throws UncheckedIOException if the folder cannot be made, read or cleaned
+     */
+    public FileSnapshotStore(Path folder, long maxBytes) {
+        this.maxBytes = maxBytes;
+        try {
+            SafeFiles.createFolder(folder);
+            // By its one name, without "." and links: servers of files refuse, or complain of, any other.
+            this.folder = folder.toRealPath();
+            removeLeftovers();
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "cannot keep snapshots in " + folder.toAbsolutePath() + ": " + e.getMessage(), e);
+        }
+    }
+
+    private void removeLeftovers() throws IOException {
+        try (DirectoryStream<Path> leftovers =
+                Files.newDirectoryStream(folder, TEMPORARY_PREFIX + "*" + TEMPORARY_SUFFIX)) {
+            for (Path leftover : leftovers) {
+                Files.delete(leftover);
+            }
+        }
+    }
+
+    @Override
+    public long save(long term, long index, InputStream database) throws IOException {
+        Path temporary = Files.createTempFile(folder, TEMPORARY_PREFIX, TEMPORARY_SUFFIX);
+        try {
+            long bytes = write(temporary, database);
+            SafeFiles.rename(temporary, path(term, index));
+            return bytes;
+        } catch (OutOfMemoryError e) {
+            discard(temporary, e);
+            // Only this database is lost, and its sender is told so.
+            throw new IOException("out of memory while storing snapshot data", e);
+        } catch (IOException | RuntimeException | Error e) {
+            discard(temporary, e);
+            throw e;
+        }
+    }
+
+    private long write(Path file, InputStream database) throws IOException {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        long bytes = 0;
+        long nextLook = 0;
+        try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            for (int read = database.read(buffer); read >= 0; read = database.read(buffer)) {
+                if (bytes >= nextLook) {
+                    checkRoom();
+                    nextLook = bytes + BETWEEN_LOOKS;
+                }
+                ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read);
+                while (piece.hasRemaining()) {
+                    bytes += out.write(piece);
+                }
+            }
+            out.force(true);
+        }
+        return bytes;
+    }
+
+    /** Looks at the folder each time, because whoever reads a database may delete it without this store. */
+    private void checkRoom() throws IOException {
+        FileStore disk = Files.getFileStore(folder);
+        long keptFree = keptFree(disk);
+        if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {
+            throw new IOException("not enough space for snapshot data: " + disk.getUsableSpace()
+                    + " bytes are free on the disk of " + folder + ", of which " + keptFree + " stay free");
+        }
+        if (maxBytes < Long.MAX_VALUE) {
+            long stored = storedBytes();
+            if (stored >= maxBytes) {
+                throw new IOException("not enough space for snapshot data: " + folder + " has " + stored
+                        + " of at most " + maxBytes + " bytes");
+            }
+        }
+    }
+
+    private static long keptFree(FileStore disk) throws IOException {
+        return Math.min(disk.getTotalSpace() / SHARE_KEPT_FREE, MOST_KEPT_FREE);
+    }
+
+    /**
+     * How many more bytes the disk and the quota allow now; 0 or more.
+     *
+     * @throws IOException if the folder cannot be read
+     */
+    public long freeBytes() throws IOException {
+        FileStore disk = Files.getFileStore(folder);
+        return Math.max(0, Math.min(disk.getUsableSpace() - keptFree(disk), maxBytes - storedBytes()));
+    }
+
+    private long storedBytes() throws IOException {
+        long bytes = 0;
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+            for (Path file : files) {
+                try {
+                    bytes += Files.size(file);
+                } catch (NoSuchFileException deletedMeanwhile) {
+                    // Takes no room.
+                }
+            }
+        }
+        return bytes;
+    }
+
+    private static void discard(Path temporary, Throwable cause) {
+        try {
+            Files.deleteIfExists(temporary);
+        } catch (IOException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    @Override
+    public InputStream open(long term, long index) throws IOException {
+        return Files.newInputStream(path(term, index));
+    }
+
+    /**
+     * Removes a database.
+     *
+     * @return whether there was one
+     * @throws IOException if it cannot be removed
+     */
+    public boolean delete(long term, long index) throws IOException {
+        return SafeFiles.delete(path(term, index));
+    }
+
+    /**
+     * The data of one snapshot in the folder.
+     *
+     * @param term unsigned
+     * @param index unsigned
+     * @param bytes its size
+     * @param stored when its last byte was written
+     */
+    public record Stored(long term, long index, long bytes, Instant stored) {}
+
+    /**
+     * Lists the data that is stored completely, by term and then by index.
+     *
+     * @throws IOException if the folder cannot be read
+     */
+    public List<Stored> list() throws IOException {
+        List<Stored> all = new ArrayList<>();
+        try (Stream<Path> files = Files.list(folder)) {
+            for (Path file : files.sorted().toList()) {
+                Matcher name = NAME.matcher(file.getFileName().toString());
+                try {
+                    if (name.matches()) {
+                        all.add(new Stored(
+                                HexFormat.fromHexDigitsToLong(name.group(1)),
+                                HexFormat.fromHexDigitsToLong(name.group(2)),
+                                Files.size(file),
+                                Files.getLastModifiedTime(file).toInstant()));
+                    }
+                } catch (NoSuchFileException deletedMeanwhile) {
+                    // No longer stored.
+                }
+            }
+        }
+        return all;
+    }
+
+    /**
+     * The file of a database, whether or not there is one: {@code {term}-{index}.snap.db}, both as 16 hexadecimal digits, so
+     * that the names stand in order and lead nowhere else.
+     */
+    public Path path(long term, long index) {
+        HexFormat hex = HexFormat.of();
+        return folder.resolve(hex.toHexDigits(term) + "-" + hex.toHexDigits(index) + ".snap.db");
+    }
+}

@@ -1,0 +1,41 @@
+package dev.rafthttp.spi.relay;
+
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Opens and closes a transport's streams, and tells what becomes of a message that is sent. For a
+ * {@link StreamCoupler}, and for the sidecar, whose node waits for the response. Any thread. No method blocks.
+ */
+public interface StreamControl {
+
+    /**
+     * Dials a lane's stream to a peer once. If a stream is open or being dialled, the dial begins after the end of that
+     * stream. The coupler is told the outcome, also if there is no such peer.
+     */
+    void dial(MemberId peer, StreamType type);
+
+    /**
+     * Sends a message as {@code RaftTransport.send}, and tells whether it was queued.
+     *
+     * @return false if the message was dropped at once. A queued message may still be dropped later, when its stream
+     *     closes
+     */
+    boolean offer(Message message);
+
+    /**
+     * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, the message waits for room
+     * instead of being dropped. It waits at most until the stream to the peer closes and the next dial fails.
+     *
+     * @return {@code RaftCallback.TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
+     *     when it has been. The caller can return this stage to the transport from which the message came, which then
+     *     does not read on
+     */
+    CompletionStage<Void> sendWhenRoom(Message message);
+
+    /** Closes a stream, or stops dialling it. Does nothing if there is none. */
+    void close(MemberId peer, StreamType type, Direction direction, Throwable cause);
+}

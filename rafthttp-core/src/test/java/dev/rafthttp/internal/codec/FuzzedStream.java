@@ -1,0 +1,152 @@
+package dev.rafthttp.internal.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.codec.RecordingSink.Frame;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.NoRoomException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.fixture.MessageValues;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.Pieces;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What holds for the decoder of a stream, whatever bytes arrive:
+ *
+ * <ul>
+ *   <li>it fails as documented, or not at all;
+ *   <li>it delivers the same, and fails the same, wherever the bytes are cut;
+ *   <li>under tighter limits it delivers the same up to where they end the stream;
+ *   <li>it never takes more than its budget, and gives all of it back;
+ *   <li>what it delivers can be encoded, and is then decoded to an equal message.
+ * </ul>
+ */
+final class FuzzedStream {
+    /** Four times what {@link DecodedSize} says of the worst input, which is decoded four times. */
+    static final int ALLOCATED_PER_BYTE = 2_000;
+
+    private static final FrameLimits WIDE = new FrameLimits(1 << 20);
+    private static final long WIDE_BUDGET = 64L << 20;
+    private static final FrameLimits TIGHT = new FrameLimits(512);
+    private static final long TIGHT_BUDGET = 128 << 10;
+
+    private final BiFunction<FrameLimits, MemoryBudget, FrameDecoder> newDecoder;
+    private final Supplier<FrameEncoder> newEncoder;
+
+    /** Used again for every input, as a stream's writer does for every batch. */
+    private final FrameBuffer buffer = new FrameBuffer();
+
+    /** How an input ended. */
+    private record Outcome(List<Frame> frames, @Nullable RaftTransportException error, boolean isAtBoundary) {
+
+        boolean isLike(Outcome other) {
+            return isAtBoundary == other.isAtBoundary && text().equals(other.text()) && frames.equals(other.frames);
+        }
+
+        private String text() {
+            return String.valueOf(error);
+        }
+    }
+
+    FuzzedStream(BiFunction<FrameLimits, MemoryBudget, FrameDecoder> newDecoder, Supplier<FrameEncoder> newEncoder) {
+        this.newDecoder = newDecoder;
+        this.newEncoder = newEncoder;
+    }
+
+    void check(byte[] input) {
+        Outcome whole = decode(input, WIDE, WIDE_BUDGET, false);
+        Outcome cut = decode(input, WIDE, WIDE_BUDGET, true);
+        if (!cut.isLike(whole)) {
+            throw new AssertionError("whole: " + whole + "\ncut: " + cut);
+        }
+        Outcome tight = decode(input, TIGHT, TIGHT_BUDGET, true);
+        int delivered = tight.frames.size();
+        if (tight.error == null
+                ? !tight.isLike(whole)
+                : delivered > whole.frames.size() || !tight.frames.equals(whole.frames.subList(0, delivered))) {
+            throw new AssertionError("wide limits: " + whole + "\ntight ones: " + tight);
+        }
+        encodeAndDecode(whole.frames);
+    }
+
+    private Outcome decode(byte[] input, FrameLimits limits, long maxBytes, boolean isCut) {
+        MemoryBudget budget = new MemoryBudget(maxBytes);
+        FrameDecoder decoder = newDecoder.apply(limits, budget);
+        RecordingSink sink = new RecordingSink();
+        RaftTransportException error = null;
+        boolean isAtBoundary = false;
+        try {
+            if (isCut) {
+                decodeInPieces(input, decoder, sink);
+            } else {
+                decoder.decode(ByteBuffer.wrap(input), sink);
+            }
+            isAtBoundary = decoder.isAtFrameBoundary();
+            assertThat(decoder.offset()).isEqualTo(input.length);
+        } catch (CorruptFrameException | FrameTooLargeException | NoRoomException documented) {
+            error = documented;
+        }
+        decoder.close();
+        if (budget.bytes() != 0) {
+            throw new AssertionError("the decoder is closed and keeps " + budget.bytes() + " bytes of its budget");
+        }
+        return new Outcome(sink.frames(), error, isAtBoundary);
+    }
+
+    /** Some messages are held, as while Raft has no room: then the rest of the piece is given again. */
+    private static void decodeInPieces(byte[] input, FrameDecoder decoder, RecordingSink sink) {
+        FrameSink holding = new FrameSink() {
+            @Override
+            public boolean message(Message message, int encodedBytes) {
+                sink.message(message, encodedBytes);
+                return encodedBytes % 2 == 0;
+            }
+
+            @Override
+            public void linkHeartbeat() {
+                sink.linkHeartbeat();
+            }
+        };
+        for (byte[] piece : Pieces.of(input)) {
+            ByteBuffer in = ByteBuffer.wrap(piece);
+            while (in.hasRemaining()) {
+                decoder.decode(in, holding);
+            }
+            // A message that still refers to it comes out wrong.
+            Arrays.fill(piece, (byte) 0xA5);
+        }
+    }
+
+    private void encodeAndDecode(List<Frame> frames) {
+        FrameEncoder encoder = newEncoder.get();
+        FrameDecoder decoder = newDecoder.apply(WIDE, new MemoryBudget(WIDE_BUDGET));
+        RecordingSink sink = new RecordingSink();
+        for (Frame frame : frames) {
+            if (frame.isLinkHeartbeat()) {
+                encoder.encodeLinkHeartbeat(buffer);
+            } else {
+                encoder.encode(frame.message(), buffer);
+            }
+        }
+        for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
+            decoder.decode(piece, sink);
+        }
+        buffer.clear();
+        assertThat(sink.frames()).hasSameSizeAs(frames);
+        for (int i = 0; i < frames.size(); i++) {
+            Message before = frames.get(i).message();
+            Message after = sink.frames().get(i).message();
+            if (!MessageValues.areEqual(before, after)) {
+                throw new AssertionError("encoded from\n" + before + "decoded to\n" + after);
+            }
+        }
+    }
+}

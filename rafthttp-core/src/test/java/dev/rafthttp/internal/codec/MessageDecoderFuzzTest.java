@@ -1,0 +1,22 @@
+package dev.rafthttp.internal.codec;
+
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives anything to the decoder of message streams. */
+public class MessageDecoderFuzzTest {
+    private static final FuzzedStream STREAM = new FuzzedStream(MessageDecoder::new, MessageEncoder::new);
+
+    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, FuzzedStream.ALLOCATED_PER_BYTE, STREAM::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldKeepItsContractWhateverArrives(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+}

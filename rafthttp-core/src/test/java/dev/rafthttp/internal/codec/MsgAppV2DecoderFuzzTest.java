@@ -1,0 +1,25 @@
+package dev.rafthttp.internal.codec;
+
+import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives anything to the decoder of msgappv2 streams. */
+public class MsgAppV2DecoderFuzzTest {
+    private static final FuzzedStream STREAM = new FuzzedStream(
+            (limits, budget) -> new MsgAppV2Decoder(GoldenStream.READER, GoldenStream.WRITER, limits, budget),
+            () -> new MsgAppV2Encoder(GoldenStream.WRITER, GoldenStream.READER, FrameLimits.DEFAULT));
+
+    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, FuzzedStream.ALLOCATED_PER_BYTE, STREAM::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldKeepItsContractWhateverArrives(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+}

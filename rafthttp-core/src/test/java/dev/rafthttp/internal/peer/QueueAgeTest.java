@@ -1,0 +1,77 @@
+package dev.rafthttp.internal.peer;
+
+import static dev.rafthttp.fixture.TestMessages.app;
+import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import org.junit.jupiter.api.Test;
+
+class QueueAgeTest {
+    private final SendQueue queue = new SendQueue(16, 1 << 20, false);
+    private final QueueAge age = new QueueAge(queue);
+
+    private void offer() {
+        queue.offer(app(1), DecodedSize.weight(app(1)), MessageClass.BULK);
+    }
+
+    private void take(int messages) {
+        for (int i = 0; i < messages; i++) {
+            queue.poll();
+        }
+        queue.release();
+    }
+
+    @Test
+    void shouldBeZeroWhenNothingWaits() {
+        assertThat(age.at(5)).isZero();
+        offer();
+        take(1);
+
+        assertThat(age.at(100)).isZero();
+        assertThat(age.at(200)).isZero();
+    }
+
+    @Test
+    void shouldGrowWhileTheSameMessageWaits() {
+        offer();
+        assertThat(age.at(100)).isZero();
+        offer();
+
+        assertThat(age.at(130)).isEqualTo(30);
+        assertThat(age.at(190)).isEqualTo(90);
+    }
+
+    @Test
+    void shouldNotGrowWhenMessagesLeaveAndOthersCome() {
+        offer();
+        for (int now = 100; now < 1_000; now += 100) {
+            assertThat(age.at(now)).isZero();
+            offer();
+            take(1);
+        }
+    }
+
+    @Test
+    void shouldCountFromTheLookAtWhichTheOldestMessageWaitedFirst() {
+        offer();
+        offer();
+        age.at(100);
+        offer();
+        take(1);
+        assertThat(age.at(200)).isEqualTo(100);
+        take(1);
+
+        assertThat(age.at(300)).isZero();
+        assertThat(age.at(400)).isEqualTo(100);
+    }
+
+    @Test
+    void shouldCountUrgentMessagesToo() {
+        queue.offer(heartbeat(1), 1, MessageClass.URGENT);
+        age.at(100);
+
+        assertThat(age.at(200)).isEqualTo(100);
+    }
+}

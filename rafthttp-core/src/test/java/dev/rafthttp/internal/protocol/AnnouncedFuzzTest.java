@@ -1,0 +1,69 @@
+package dev.rafthttp.internal.protocol;
+
+import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ClusterId;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives any text to what reads the IDs, versions and URLs that a member announces in the head of a request. */
+public class AnnouncedFuzzTest {
+    private static final int ALLOCATED_PER_BYTE = 1_000;
+
+    /** Jazzer's entry. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, AnnouncedFuzzTest::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldReadWhatItWritesOrRefuseWhateverIsAnnounced(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(byte[] input) {
+        String text = new String(input, StandardCharsets.ISO_8859_1);
+        parsed(text, MemberId::parse)
+                .ifPresent(id -> assertThat(MemberId.parse(id.toString())).isEqualTo(id));
+        parsed(text, ClusterId::parse)
+                .ifPresent(id -> assertThat(ClusterId.parse(id.toString())).isEqualTo(id));
+        parsed(text, ServerVersion::parse)
+                .ifPresent(version ->
+                        assertThat(ServerVersion.parse(version.toString())).isEqualTo(version));
+        parsed(text, AnnouncedFuzzTest::urls).ifPresent(urls -> urls.forEach(AnnouncedFuzzTest::checkUrl));
+    }
+
+    private static <T> Optional<T> parsed(String text, Function<String, T> parser) {
+        try {
+            return Optional.of(parser.apply(text));
+        } catch (IllegalArgumentException refused) {
+            assertThat(refused).hasMessageNotContaining("For input string");
+            return Optional.empty();
+        }
+    }
+
+    /** As those of {@code X-PeerURLs} are read. */
+    private static List<URI> urls(String text) {
+        return PeerUrls.check(Arrays.stream(text.split(",")).map(URI::create).toList());
+    }
+
+    private static void checkUrl(URI url) {
+        UrlHost host = UrlHost.of(url);
+        assertThat(host.name()).isNotEmpty();
+        assertThat(host.port()).isBetween(1, 65_535);
+        assertThat(url.getScheme()).isIn("http", "https");
+        assertThat(url.getRawUserInfo()).isNull();
+    }
+}

@@ -1,0 +1,73 @@
+package dev.rafthttp.internal.stats;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.Surroundings;
+import dev.rafthttp.MemberId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class RaftReportsTest {
+    private static final MemberId A = new MemberId(2);
+    private static final MemberId B = new MemberId(3);
+
+    private final Surroundings surroundings = new Surroundings();
+    private final List<Runnable> tasks = new ArrayList<>();
+    private boolean hasNoThread;
+    private final RaftReports reports = new RaftReports(surroundings.raft, this::execute, surroundings.scheduler);
+
+    private void execute(Runnable task) {
+        if (hasNoThread) {
+            throw new OutOfMemoryError("unable to create native thread");
+        }
+        tasks.add(task);
+    }
+
+    @Test
+    void shouldTakeOneThreadAndKeepTheOrderWhenAllPeersFailTogether() {
+        List<MemberId> peers = LongStream.range(2, 258).mapToObj(MemberId::new).toList();
+
+        peers.forEach(reports::unreachable);
+
+        assertThat(tasks).hasSize(1);
+        tasks.get(0).run();
+        assertThat(surroundings.raft.unreachable()).isEqualTo(peers);
+    }
+
+    @Test
+    void shouldTakeAThreadAgainWhenAllHasBeenReported() {
+        reports.unreachable(A);
+        tasks.remove(0).run();
+
+        reports.unreachable(B);
+        tasks.remove(0).run();
+
+        assertThat(surroundings.raft.unreachable()).containsExactly(A, B);
+    }
+
+    @Test
+    void shouldReportWithTheNextWhenThereWasNoThread() {
+        hasNoThread = true;
+        reports.unreachable(A);
+        hasNoThread = false;
+
+        reports.unreachable(B);
+
+        tasks.remove(0).run();
+        assertThat(surroundings.raft.unreachable()).containsExactly(A, B);
+    }
+
+    @Test
+    void shouldReportASnapshotWhenReportsAboutPeersWait() {
+        reports.unreachable(A);
+        reports.snapshot(B, SnapshotStatus.FAILURE);
+
+        tasks.get(1).run();
+
+        assertThat(surroundings.raft.snapshots()).hasSize(1);
+        assertThat(surroundings.raft.unreachable()).isEmpty();
+    }
+}

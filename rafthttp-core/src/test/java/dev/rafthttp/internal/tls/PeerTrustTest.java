@@ -1,0 +1,55 @@
+package dev.rafthttp.internal.tls;
+
+import dev.rafthttp.tls.AllowedPeers;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.fixture.TestCa;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Why a peer's certificate is refused. */
+class PeerTrustTest {
+    private final TestCa ca = new TestCa("ca");
+    private final PeerTrust trust = PeerTrust.of(List.of(ca.certificate()), AllowedPeers.ANY, RevokedCertificates.NONE);
+
+    @ParameterizedTest
+    @CsvSource({
+        "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, expired at 2002-01-01T00:00:00Z",
+        "2201-01-01T00:00:00Z, 2202-01-01T00:00:00Z, is not valid before 2201-01-01T00:00:00Z"
+    })
+    void shouldNameTheDatesWhenACertificateIsNotValidNow(Instant from, Instant until, String reason) {
+        X509Certificate[] chain = {
+            ca.issueValid("peer", "127.0.0.1", from, until).certificate()
+        };
+
+        assertThatThrownBy(() -> trust.checkClientTrusted(chain, "UNKNOWN"))
+                .hasMessageContainingAll("CN=peer", reason, "this machine's time is 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, is not trusted", "ca, has another key than the trusted CA of this name"})
+    void shouldNameTheCaWhenItIsNotTrusted(String name, String reason) {
+        X509Certificate[] chain = {new TestCa(name).issue("peer", "127.0.0.1").certificate()};
+
+        assertThatThrownBy(() -> trust.checkServerTrusted(chain, "UNKNOWN"))
+                .hasMessageContaining("CN=peer")
+                .hasMessageEndingWith("comes from the CA \"CN=" + name + "\", which " + reason);
+    }
+
+    /** An open connection survives the expiry of its certificate, but not the removal of its CA. */
+    @Test
+    void shouldRefuseAnOpenConnectionWhenItsUntrustedChainIsPaddedWithTrustedAndExpiredCertificates() {
+        X509Certificate[] chain = {
+            new TestCa("removed").issue("peer", "127.0.0.1").certificate(),
+            ca.issueExpired("padding", "127.0.0.1").certificate(),
+            ca.certificate()
+        };
+
+        assertThat(trust.refusal(chain, false, true).orElseThrow()).endsWith("\"CN=removed\", which is not trusted");
+    }
+}

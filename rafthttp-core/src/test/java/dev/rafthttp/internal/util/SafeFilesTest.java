@@ -1,0 +1,48 @@
+package dev.rafthttp.internal.util;
+
+import dev.rafthttp.internal.tls.TlsMaterial;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.tls.TrustedCa;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SafeFilesTest {
+    /** Has the size 0, and no end. */
+    private static final Path ENDLESS = Path.of("/dev/zero");
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void shouldReadAFileOnlyWhenItIsWithinTheLimit() throws IOException {
+        Path file = Files.write(folder.resolve("file"), new byte[10]);
+
+        assertThat(SafeFiles.read(file, 10).orElseThrow()).hasSize(10);
+        assertThat(SafeFiles.read(file, 9)).isEmpty();
+    }
+
+    @Test
+    void shouldNameTheLimitWhenAFileOfTokenOrTlsHasNoEnd() {
+        assertThatThrownBy(() -> TokenFile.read(ENDLESS)).hasMessage("it has more than 8192 bytes");
+        assertThatThrownBy(() -> TrustedCa.read(ENDLESS)).hasMessage("the file has more than 1048576 bytes");
+        assertThat(TlsMaterial.errorsIn(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
+                .hasSize(3)
+                .allSatisfy(error -> assertThat(error.toString()).contains("has more than 1048576 bytes"));
+    }
+
+    @Test
+    void shouldCreateParentsWhenTheFolderIsBelowALink() throws IOException {
+        Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
+
+        SafeFiles.createFolder(link);
+        SafeFiles.createFolder(link.resolve("a/b"));
+
+        assertThat(folder.resolve("real/a/b")).isDirectory();
+    }
+}

@@ -1,0 +1,429 @@
+package dev.rafthttp.internal.server;
+
+import static dev.rafthttp.internal.util.LogText.quoted;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.peer.StreamOrigin;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.server.connector.Visitors;
+import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.PeerTls;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServletRequest;
+import java.net.URI;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides by a request's head whether its sender may talk to this member, and by a posted message whether the sender
+ * may send it. The checks and their order are those of etcd's {@code checkClusterCompatibilityFromHeader} and of its
+ * handlers. Its only state is the limits of its log. Any thread.
+ */
+final class ClusterGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterGuard.class);
+
+    /** The log shows this many characters of a value from the network. */
+    private static final int SHOWN_CHARACTERS = 64;
+
+    private final PeerEnvironment environment;
+    private final TransportConfig config;
+    private final RaftCallback callback;
+    private final PeerRegistry registry;
+    private final MessageRules rules;
+    private final TransportMetrics metrics;
+
+    /** Decides which members the certificates of dialling peers may speak for. */
+    private final MemberBinding binding;
+
+    private final ClientTrust trust;
+
+    private final Map<Refusal, LogLimiter> logs = new EnumMap<>(Refusal.class);
+
+    ClusterGuard(PeerEnvironment environment, PeerRegistry registry, ClientTrust trust) {
+        this.trust = trust;
+        this.environment = environment;
+        this.config = environment.config();
+        this.callback = environment.callback();
+        this.registry = registry;
+        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
+        this.metrics = environment.metrics();
+        this.binding = config.tls()
+                .filter(PeerTls::clientCertAuth)
+                .map(PeerTls::binding)
+                .orElse(MemberBinding.NONE);
+        for (Refusal refusal : Refusal.values()) {
+            logs.put(refusal, new LogLimiter(environment.scheduler()::nanoTime));
+        }
+    }
+
+    /**
+     * Refuses a sender that is not trusted, of another cluster, or of an incompatible version. The first check of every request.
+     *
+     * @return the version that the sender announces
+     */
+    ServerVersion checkCluster(HttpServletRequest request) throws RefusedException {
+        if (!registry.isRunning()) {
+            throw new RefusedException(Refusal.NOT_RUNNING, "not started yet, or closed");
+        }
+        checkTrusted(request);
+        Optional<ClusterCheck.Failure> failure = new ClusterCheck(
+                        config.clusterId(), config.minClusterVersion(), environment.announcedVersion())
+                .failureOf(request::getHeader);
+        if (failure.isPresent()) {
+            throw new RefusedException(failure.get().refusal(), failure.get().why());
+        }
+        return ClusterCheck.version(request.getHeader(Protocol.SERVER_VERSION));
+    }
+
+    private void checkTrusted(HttpServletRequest request) throws RefusedException {
+        Optional<String> untrusted = trust.refusal(Exchanges.metaData(request));
+        if (untrusted.isPresent()) {
+            throw new RefusedException(Refusal.CERTIFICATE_NOT_TRUSTED, untrusted.get());
+        }
+    }
+
+    /** Refuses an encoded body, because bodies are not decoded. */
+    static void checkNotEncoded(HttpServletRequest request) throws RefusedException {
+        for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
+            if (!encoding.strip().equalsIgnoreCase("identity")) {
+                String why = "Content-Encoding " + quoted(encoding) + ": expected a body that is not encoded";
+                throw new RefusedException(Refusal.BODY_ENCODED, why, why);
+            }
+        }
+    }
+
+    /**
+     * Finds the peer that asks for a stream. Refuses a sender that is not a peer, that has another member's
+     * certificate, or that wants to reach another member.
+     *
+     * @param from the sender's own ID, from the place where its dialect puts it
+     */
+    Peer streamSender(@Nullable String from, HttpServletRequest request) throws RefusedException {
+        MemberId id = parse(from)
+                .orElseThrow(() ->
+                        new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(from) + " is not a member ID"));
+        if (callback.isIdRemoved(id)) {
+            throw new RefusedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
+        }
+        Optional<Peer> peer = registry.find(id);
+        if (peer.isEmpty()) {
+            introduce(id, request);
+            throw unknown(id);
+        }
+        checkCertificate(id, peer.get().urls().urls(), request);
+        String to = request.getHeader(Protocol.RAFT_TO);
+        if (!config.memberId().toString().equals(to)) {
+            throw new RefusedException(
+                    Refusal.TO_FIELD_MISMATCH, "it wants member " + quoted(to) + ", but this is " + config.memberId());
+        }
+        return peer.get();
+    }
+
+    private static RefusedException unknown(MemberId id) {
+        return new RefusedException(Refusal.SENDER_NOT_FOUND, "member " + id + " is not a peer of this member");
+    }
+
+    /** Refuses a sender that is not trusted, or that names itself as a peer and does not have the certificate of that peer. */
+    void checkName(HttpServletRequest request) throws RefusedException {
+        checkTrusted(request);
+        Optional<Peer> peer = parse(request.getHeader(Protocol.SERVER_FROM)).flatMap(registry::find);
+        if (peer.isPresent()) {
+            checkCertificate(peer.get().id(), peer.get().urls().urls(), request);
+        }
+    }
+
+    /** Refuses a sender whose certificate is not that of the member for which it speaks. */
+    private void checkCertificate(MemberId id, List<URI> urls, HttpServletRequest request) throws RefusedException {
+        Optional<String> refusal = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
+        if (refusal.isPresent()) {
+            registry.find(id).ifPresent(Peer::impersonated);
+            // The names stay out of the response: in a relay they are those of the next hops.
+            throw new RefusedException(Refusal.CERTIFICATE_MISMATCH, refusal.get(), "it is not that of member " + id);
+        }
+    }
+
+    private Optional<String> mismatch(MemberId id, List<URI> urls, X509Certificate[] chain) {
+        if (binding.templates().isEmpty()) {
+            return Optional.empty();
+        }
+        return chain.length == 0 ? Optional.of("it shows no certificate") : binding.refusal(chain[0], id, urls);
+    }
+
+    /**
+     * Closes a stream that a peer has dialled as soon as its certificate is no longer trusted, or no longer the peer's.
+     *
+     *
+     * @param over completed when the request is over
+     */
+    void closeWhenUntrusted(
+            Peer peer, ConnectionMetaData connection, CompletionStage<Void> over, Consumer<Throwable> close) {
+        X509Certificate[] chain = ClientTrust.chainOf(connection);
+        if (chain.length > 0) {
+            over.thenRun(peer.whileTrusted(() -> trust.refusal(connection)
+                    .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
+                    .ifPresent(why -> close.accept(new PeerUnreachableException(why)))));
+        }
+    }
+
+    /** Refuses a peer that has too many connections; otherwise this one is the peer's from now on. */
+    void checkRoom(Peer peer, HttpServletRequest request) throws RefusedException {
+        if (!Visitors.isRoomFor(peer.id(), Exchanges.metaData(request))) {
+            throw new RefusedException(
+                    Refusal.TOO_MANY_CONNECTIONS,
+                    "member " + peer.id() + " uses all of its "
+                            + config.access().connectionsPerMember() + " connections");
+        }
+    }
+
+    /**
+     * Refuses a stream of another dialect than the one that is configured for the peer. If the sender could choose,
+     * anybody who knows a member's ID could fetch the messages to that member with one GET.
+     *
+     * @param direction of the stream, as this member sees it
+     */
+    static void checkDialect(Peer peer, Direction direction) throws RefusedException {
+        Dialect needed = direction == Direction.INBOUND ? Dialect.PUSH : Dialect.ETCD;
+        if (peer.dialect() != needed) {
+            throw new RefusedException(
+                    Refusal.DIALECT_MISMATCH,
+                    "a peer of the " + needed.label() + " dialect opens such a stream, and member " + peer.id()
+                            + " is configured as one of the " + peer.dialect().label() + " dialect");
+        }
+    }
+
+    /** Refuses a sender while another process, which uses the same member ID, has the peer's streams. */
+    void checkNotContested(Peer peer, StreamType type, Direction direction, HttpServletRequest request)
+            throws RefusedException {
+        StreamOrigin origin = origin(request);
+        refuseRivalOf(peer, origin, peer.rivalOf(type, direction, origin));
+    }
+
+    private static StreamOrigin origin(HttpServletRequest request) {
+        return new StreamOrigin(
+                request.getRemoteAddr(),
+                request.getRemotePort(),
+                plain(request.getHeader(Protocol.PEER_URLS)),
+                plain(request.getHeader(Protocol.INSTANCE)));
+    }
+
+    private static void refuseRivalOf(Peer peer, StreamOrigin origin, Optional<StreamOrigin> rival)
+            throws RefusedException {
+        if (rival.isPresent()) {
+            // Without ports, because each dial has another one, and the sender logs each change of the text.
+            throw new RefusedException(
+                    Refusal.MEMBER_CONTESTED,
+                    "two processes say that they are member " + peer.id() + ": at " + rival.get() + " and " + origin,
+                    "at " + rival.get().host() + " and " + origin.host());
+        }
+    }
+
+    /**
+     * Finds the sender of a post. Refuses one that is not a peer and does not become a remote, that has been removed, or that has
+     * another member's certificate.
+     *
+     * @return empty if the head does not name the sender
+     */
+    Optional<Peer> postSender(HttpServletRequest request) throws RefusedException {
+        String header = request.getHeader(Protocol.SERVER_FROM);
+        if (header == null && binding.templates().isEmpty()) {
+            return Optional.empty();
+        }
+        // Where certificates are bound to members, the name is needed now, so that no unauthenticated client's body is
+        // read.
+        MemberId id = parse(header)
+                .orElseThrow(() ->
+                        new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
+        return Optional.of(known(id, request));
+    }
+
+    /** Opens the account of the memory that a post takes, of a sender that {@link #postSender} has found. */
+    MemoryBudget.Charge charge(Optional<Peer> sender) {
+        Optional<MemberId> proved = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
+        return environment.received().shareOf(proved).open();
+    }
+
+    private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {
+        checkNotRemoved(id);
+        if (registry.find(id).isEmpty()) {
+            // WIRE: a member that has just joined may post before this member has learnt of it.
+            introduce(id, request);
+        }
+        Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
+        checkCertificate(id, peer.urls().urls(), request);
+        StreamOrigin origin = origin(request);
+        refuseRivalOf(peer, origin, peer.rivalOfPost(origin));
+        return peer;
+    }
+
+    private void checkNotRemoved(MemberId id) throws RefusedException {
+        if (callback.isIdRemoved(id)) {
+            throw new RefusedException(Refusal.POST_FROM_REMOVED_MEMBER, "member " + id + " has been removed");
+        }
+    }
+
+    /**
+     * Refuses a message that was posted without a database, if it breaks a rule.
+     *
+     * @param head the sender, if the head of the request names it; otherwise the message's {@code from} counts as the
+     *     sender
+     * @return the peer that sent the message
+     */
+    Peer checkMessage(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
+        Peer sender = senderOf(m, head, request);
+        return check(m, sender, rules.checkReceived(m, sender.id(), Lane.PIPELINE));
+    }
+
+    /** Refuses a message that was posted with a database, if it breaks a rule; otherwise as {@link #checkMessage}. */
+    Peer checkSnapshot(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
+        Peer sender = senderOf(m, head, request);
+        return check(m, sender, rules.checkReceivedSnapshot(m, sender.id()));
+    }
+
+    private Peer senderOf(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
+        if (head.isPresent()) {
+            // Again, because the peer may have been moved, removed or revoked while the body arrived.
+            MemberId id = head.get().id();
+            checkTrusted(request);
+            checkNotRemoved(id);
+            Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
+            checkCertificate(id, peer.urls().urls(), request);
+            return peer;
+        }
+        if (m.getFrom() == 0) {
+            throw new RefusedException(
+                    m.getSerializedSize() == 0 ? Refusal.POST_NO_MESSAGE : Refusal.INVALID_FROM,
+                    "neither its headers nor its message name a sender");
+        }
+        return known(new MemberId(m.getFrom()), request);
+    }
+
+    private Peer check(Message m, Peer sender, @Nullable DropReason refused) throws RefusedException {
+        if (refused != null) {
+            sender.refusedPost(m, refused);
+            throw new RefusedException(
+                    Refusal.of(refused),
+                    m.getType() + " from member " + Long.toHexString(m.getFrom()) + " to member "
+                            + Long.toHexString(m.getTo()) + " came to member " + config.memberId() + ": "
+                            + refused.label());
+        }
+        return sender;
+    }
+
+    private void introduce(MemberId id, HttpServletRequest request) throws RefusedException {
+        String header = request.getHeader(Protocol.PEER_URLS);
+        if (header == null || header.isEmpty()) {
+            return;
+        }
+        try {
+            List<URI> urls = PeerUrls.check(
+                    Arrays.stream(header.split(",")).map(URI::create).toList());
+            checkCertificate(id, urls, request);
+            registry.introduced(id, header);
+        } catch (IllegalArgumentException e) {
+            LOG.debug("member {} introduces itself with URLs {}: {}", id, quoted(header), e.getMessage());
+        }
+    }
+
+    /** The refusal of a stream whose peer was removed, or closed with the transport, after the checks. */
+    RefusedException peerIsGone(PeerUnreachableException cause) {
+        return new RefusedException(
+                registry.isRunning() ? Refusal.SENDER_NOT_FOUND : Refusal.NOT_RUNNING, cause.getMessage(), cause);
+    }
+
+    private static Optional<MemberId> parse(@Nullable String hex) {
+        try {
+            return hex == null ? Optional.empty() : Optional.of(MemberId.parse(hex));
+        } catch (IllegalArgumentException notAnId) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Responds with a refusal, without blocking. Logs it too, unless its limit is exceeded, and counts it if an {@link Error} is
+     * the cause.
+     *
+     * @param then run when the response has been written, or cannot be
+     */
+    void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
+        HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
+        if (Failures.isByError(refused)) {
+            metrics.exchangeFailed();
+        }
+        Refusal refusal = refused.refusal();
+        LogLimiter limiter = logs.get(refusal);
+        long suppressed = limiter == null ? -1 : limiter.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "refused {} {} from member {} at {} with {} \"{}\": {}; {} more since the last such line",
+                    request.getMethod(),
+                    request.getRequestURI(),
+                    quoted(request.getHeader(Protocol.SERVER_FROM)),
+                    request.getRemoteAddr(),
+                    refused.status(),
+                    refused.body(),
+                    refused.getMessage(),
+                    suppressed);
+        }
+        refused.respond(exchange, then);
+    }
+
+    /** Responds with a refusal, and ends the exchange. */
+    void refuse(AsyncContext exchange, RefusedException refused) {
+        try {
+            refuse(exchange, refused, () -> Exchanges.complete(exchange));
+        } catch (RuntimeException | Error e) {
+            // There is no memory for the response, or Jetty has ended the request. The sender must not wait.
+            Exchanges.abort(exchange);
+            throw e;
+        }
+    }
+
+    /** The part of a header that is kept and logged, on one line; empty if there is none. */
+    private static String plain(@Nullable String header) {
+        if (header == null) {
+            return "";
+        }
+        String line = LogText.oneLine(header);
+        return line.length() <= SHOWN_CHARACTERS ? line : line.substring(0, SHOWN_CHARACTERS) + "…";
+    }
+
+    @Override
+    public String toString() {
+        return "guard of member " + config.memberId() + " in cluster " + config.clusterId() + ", certificates: "
+                + binding;
+    }
+}

@@ -1,0 +1,68 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.util.LogLimiter;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends the exchange of a request that an {@link Error} interrupts, such as a lack of memory. Jetty only logs the error.
+ * If the request continues after its servlet has returned, the sender could then wait for ever. Any thread.
+ */
+final class ErrorGuard extends HttpServlet {
+    private static final Logger LOG = LoggerFactory.getLogger(ErrorGuard.class);
+
+    private final transient HttpServlet servlet;
+    private final transient LogLimiter log;
+    private final transient TransportMetrics metrics;
+
+    /** @param log shared by all servlets of a member */
+    ErrorGuard(HttpServlet servlet, LogLimiter log, TransportMetrics metrics) {
+        this.servlet = servlet;
+        this.log = log;
+        this.metrics = metrics;
+    }
+
+    @Override
+    protected void service(HttpServletRequest request, HttpServletResponse response)
+            throws ServletException, IOException {
+        try {
+            servlet.service(request, response);
+        } catch (Error e) {
+            metrics.exchangeFailed();
+            try {
+                end(request, response);
+            } finally {
+                log(request, e);
+            }
+        }
+    }
+
+    private static void end(HttpServletRequest request, HttpServletResponse response) {
+        if (!request.isAsyncStarted() && !response.isCommitted()) {
+            response.reset();
+            response.setHeader("Connection", "close");
+            response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
+
+            return;
+        }
+        Exchanges.abort(Exchanges.open(request));
+    }
+
+    private void log(HttpServletRequest request, Error cause) {
+        long suppressed = log.acquire();
+        if (suppressed >= 0) {
+            LOG.error(
+                    "{} {} ended by an error; {} more since the last such line",
+                    request.getMethod(),
+                    request.getRequestURI(),
+                    suppressed,
+                    cause);
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package dev.rafthttp.internal.server;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.NoRoomException;
+import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.jetty.RestOfBody;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Handover;
+import dev.rafthttp.internal.server.connector.Visitors;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.jspecify.annotations.Nullable;
+
+/** One message that arrives by {@code POST /raft}: collects it, gives it to Raft, and answers. */
+final class MessagePost implements ContentReader.Sink {
+
+    /**
+     * Enough for a heartbeat or a vote. For a larger body the buffer grows with the bytes that have arrived, whatever
+     * length was announced. If memory runs out, it runs out here, and other requests can still be answered.
+     */
+    private static final int INITIAL_BYTES = 256;
+
+    private final PeerEnvironment environment;
+    private final ClusterGuard guard;
+    private final Optional<Peer> sender;
+    private final AsyncContext exchange;
+    private final ConnectionMetaData connection;
+    private final MemoryBudget.Charge charge;
+    private final long announcedBytes;
+    private final BodyPace pace;
+    private ByteString.Output body = ByteString.newOutput(INITIAL_BYTES);
+
+    /** Takes the rest of the body after the post was refused before its end; null before. */
+    private @Nullable RestOfBody rest;
+
+    /**
+     * @param sender the sender of the message, if the head of the request names it
+     * @param charge closed at the end of the exchange
+     * @param announcedBytes the length of the body; -1 if it is chunked
+     */
+    MessagePost(
+            PeerEnvironment environment,
+            ClusterGuard guard,
+            Optional<Peer> sender,
+            AsyncContext exchange,
+            ConnectionMetaData connection,
+            MemoryBudget.Charge charge,
+            long announcedBytes) {
+        this.environment = environment;
+        this.guard = guard;
+        this.sender = sender;
+        this.exchange = exchange;
+        this.connection = connection;
+        this.charge = charge;
+        this.announcedBytes = announcedBytes;
+        this.pace = new BodyPace(environment.config().access(), environment.scheduler()::nanoTime);
+    }
+
+    @Override
+    public boolean bytes(ByteBuffer arrived) throws IOException {
+        if (rest != null) {
+            return rest.bytes(arrived);
+        }
+        pace.arrived(arrived.remaining());
+        try {
+            long size = (long) body.size() + arrived.remaining();
+            checkLength(size, environment.config());
+            charge.expect(announcedBytes);
+            charge.cover(size);
+            ByteString.copyFrom(arrived).writeTo(body);
+        } catch (RefusedException e) {
+            refuseEarly(e);
+        } catch (NoRoomException e) {
+            // Its sender has more posts under way than it may. If it could go on at once, reading them would take all
+            // CPU time.
+            boolean isTooFast = Visitors.unusable(connection);
+            refuseEarly(noRoom(e));
+            if (isTooFast) {
+                throw new IOException("the rest of a refused body is not read: its sender sends too much", e);
+            }
+        } catch (OutOfMemoryError e) {
+            refuseEarly(noRoom(e));
+        }
+        return true;
+    }
+
+    private void refuseEarly(RefusedException refused) {
+        // Released first, because a response needs memory too.
+        body = ByteString.newOutput(0);
+        charge.close();
+        CompletableFuture<Void> written = new CompletableFuture<>();
+        guard.refuse(exchange, refused, () -> written.complete(null));
+        rest = RefusedBody.linger(
+                exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
+    }
+
+    private static RefusedException noRoom(OutOfMemoryError cause) {
+        return noRoom(new NoRoomException(
+                "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(),
+                cause));
+    }
+
+    private static RefusedException noRoom(NoRoomException cause) {
+        return new RefusedException(Refusal.POST_NO_ROOM, cause.getMessage(), cause);
+    }
+
+    /**
+     * Refuses a body above the limit.
+     *
+     * @param bytes announced, or arrived so far
+     */
+    static void checkLength(long bytes, TransportConfig config) throws RefusedException {
+        if (bytes > config.maxPostBytes()) {
+            throw new RefusedException(
+                    Refusal.POST_TOO_LARGE,
+                    "a body of at least " + bytes + " bytes, above the limit of " + config.maxPostBytes(),
+                    "the limit is " + config.maxPostBytes() + " bytes");
+        }
+    }
+
+    @Override
+    public void end() {
+        if (rest != null) {
+            rest.end();
+        } else if (body.size() > ContentReader.TURN_BYTES) {
+            // This may be the selector's thread, and to decode a megabyte of small entries takes tens of milliseconds.
+            Handover.give(this::take, environment.executor());
+        } else {
+            take();
+        }
+    }
+
+    private void take() {
+        try {
+            Message message = parse();
+            CompletionStage<Void> taken = deliver(message);
+            // No thread waits for Raft, and nothing more is read.
+            taken.whenComplete((done, failure) -> {
+                if (failure == null) {
+                    taken();
+                } else {
+                    refuse(refusal(message, Failures.cause(failure)));
+                }
+            });
+        } catch (RefusedException e) {
+            refuse(e);
+        } catch (RuntimeException | Error e) {
+            refuse(new RefusedException(Refusal.POST_NOT_PROCESSED, "an error: " + e, e));
+        }
+    }
+
+    private void taken() {
+        charge.close();
+        ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
+        Exchanges.complete(exchange);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        if (rest != null) {
+            rest.failed(cause);
+            return;
+        }
+        body = ByteString.newOutput(0);
+        charge.close();
+        try {
+            refuse(
+                    cause instanceof OutOfMemoryError e
+                            ? noRoom(e)
+                            : new RefusedException(
+                                    Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
+        } catch (OutOfMemoryError e) {
+            // There is no memory for a response either. The sender must not wait for one.
+            Exchanges.abort(exchange);
+        }
+    }
+
+    private void refuse(RefusedException refused) {
+        charge.close();
+        guard.refuse(exchange, refused);
+    }
+
+    private Message parse() throws RefusedException {
+        try {
+            ByteString encoded = body.toByteString();
+            FrameLimits limits = new FrameLimits(environment.config().maxPostBytes());
+            // Protobuf copies the data out of these bytes.
+            charge.cover(
+                    encoded.size() + DecodedSize.of(Message.getDescriptor(), encoded, 0, limits.maxDecodedBytes()));
+            return Message.parseFrom(encoded);
+        } catch (NoRoomException e) {
+            body = ByteString.newOutput(0);
+            throw noRoom(e);
+        } catch (FrameTooLargeException e) {
+            unusable();
+            throw new RefusedException(Refusal.POST_TOO_LARGE, e.getMessage(), e);
+        } catch (InvalidProtocolBufferException e) {
+            unusable();
+            throw new RefusedException(
+                    Refusal.POST_NO_MESSAGE, body.size() + " bytes that are no message: " + e.getMessage(), e);
+        } catch (OutOfMemoryError e) {
+            body = ByteString.newOutput(0);
+            throw noRoom(e);
+        }
+    }
+
+    private void unusable() {
+        Visitors.unusable(connection);
+    }
+
+    private CompletionStage<Void> deliver(Message message) throws RefusedException {
+        Peer peer = guard.checkMessage(message, sender, (HttpServletRequest) exchange.getRequest());
+        try {
+            return peer.receivedPost(message);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw refusal(message, e);
+        } catch (Exception e) {
+            throw refusal(message, e);
+        }
+    }
+
+    private static RefusedException refusal(Message message, Throwable cause) {
+        return cause instanceof RejectedExecutionException
+                ? new RefusedException(Refusal.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
+                : new RefusedException(
+                        Refusal.POST_NOT_PROCESSED,
+                        "Raft failed to take its " + message.getType() + ": " + cause,
+                        cause);
+    }
+}

@@ -1,0 +1,266 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.Selectors;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.CloseDeadline;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A Jetty server that serves only {@link RaftServlets}, at any number of addresses. Without an address it does nothing.
+ *
+ * <p>Its own lock guards its state, and is held while the server starts and closes.
+ */
+public final class RaftHttpServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftHttpServer.class);
+
+    /** Answers are one line, or eight bytes per acknowledgement. */
+    private static final int OUTPUT_BUFFER_BYTES = 4 << 10;
+
+    /** How long a connection for posts may stay open unused. */
+    private static final long IDLE_MILLIS = 30_000;
+
+    /**
+     * The idle timeout is at least this many times the stream timeout. A stream in use is never silent for that long.
+     */
+    private static final int IDLE_STREAM_TIMEOUTS = 4;
+
+    /** WIRE: members do not name their cluster when they ask for these. */
+    private static final Set<String> ANONYMOUS_PATHS = Set.of(
+            Protocol.PROBING_PATH, Protocol.VERSION_PATH, Protocol.MEMBERS_PATH, Protocol.DOWNGRADE_ENABLED_PATH);
+
+    private static final PlainErrors ERRORS = new PlainErrors();
+
+    private final TransportConfig config;
+    private final RaftServlets servlets;
+    private final QueuedThreadPool threads;
+    private final Clock clock;
+    private final List<InetSocketAddress> addresses;
+
+    private final PeerConnectors connectors;
+    private final AnswersUnderWay responses;
+    private volatile @Nullable Server jetty;
+    private List<URI> bound = List.of();
+    private List<URI> urls = List.of();
+
+    /**
+     * Makes a server; it listens nowhere before {@link #bind}.
+     *
+     * @param runtime must be running from {@link #start} to {@link #close}
+     * @param addresses where to listen; port 0 takes a free one
+     */
+    public RaftHttpServer(TransportRuntime runtime, RaftServlets servlets, List<InetSocketAddress> addresses) {
+        this(
+                runtime.environment().config(),
+                servlets,
+                runtime.threads(),
+                runtime.environment().scheduler(),
+                runtime.tls(),
+                addresses);
+    }
+
+    /**
+     * @param threads shared, and neither started nor stopped here
+     * @param tls at all addresses; empty: at none
+     * @param addresses where to listen; port 0 takes a free one
+     */
+    RaftHttpServer(
+            TransportConfig config,
+            RaftServlets servlets,
+            QueuedThreadPool threads,
+            Clock clock,
+            Optional<TlsReloader> tls,
+            List<InetSocketAddress> addresses) {
+        this.config = config;
+        this.servlets = servlets;
+        this.threads = threads;
+        this.clock = clock;
+        this.addresses = List.copyOf(addresses);
+        this.connectors = new PeerConnectors(http(), idleTimeout(config), config.access(), tls, clock::nanoTime);
+        this.responses = new AnswersUnderWay(handler());
+    }
+
+    /**
+     * Binds every address, and answers no request yet: connections wait until {@link #start}.
+     *
+     * @throws UncheckedIOException if an address cannot be bound. Then no address stays bound
+     */
+    public synchronized void bind() {
+        if (addresses.isEmpty()) {
+            return;
+        }
+        Server server = new Server(threads);
+        server.setHandler(connectors.before(this::mayBeMember, responses));
+        server.setErrorHandler(ERRORS);
+        List<URI> taken = new ArrayList<>();
+        try {
+            for (InetSocketAddress address : addresses) {
+                taken.add(listen(server, address));
+            }
+        } catch (Throwable e) {
+            stop(server, ownDeadline());
+            throw e;
+        }
+        jetty = server;
+        bound = List.copyOf(taken);
+    }
+
+    /** Begins to answer at the addresses that are bound. The thread pool must be running. */
+    public synchronized void start() {
+        Server server = jetty;
+        if (server == null) {
+            return;
+        }
+        try {
+            server.start();
+        } catch (Exception e) {
+            throw new IllegalStateException("the server at " + addresses + " cannot be started", e);
+        }
+        urls = bound;
+        LOG.info("member {} listens at {}{}", config.memberId(), urls, connectors.asks());
+    }
+
+    private boolean mayBeMember(Request request) {
+        return ANONYMOUS_PATHS.contains(String.valueOf(request.getHttpURI().getPath()))
+                || Refusal.isFromMember(config.clusterId(), request.getHeaders()::get);
+    }
+
+    private ServletContextHandler handler() {
+        ServletContextHandler context = new ServletContextHandler("/");
+        context.setErrorHandler(ERRORS);
+        servlets.addTo(context);
+        return context;
+    }
+
+    private static HttpConfiguration http() {
+        HttpConfiguration http = new HttpConfiguration();
+        http.setOutputBufferSize(OUTPUT_BUFFER_BYTES);
+        http.setSendDateHeader(false);
+        return http;
+    }
+
+    private static Duration idleTimeout(TransportConfig config) {
+        long streamMillis =
+                Math.max(config.streamTimeout().toMillis(), config.readTimeout().toMillis());
+        return Duration.ofMillis(Math.max(IDLE_MILLIS, IDLE_STREAM_TIMEOUTS * streamMillis));
+    }
+
+    private URI listen(Server server, InetSocketAddress address) {
+        String where = address.getHostString() + ":" + address.getPort();
+        try {
+            if (address.isUnresolved()) {
+                throw new UnknownHostException("unknown host");
+            }
+            String host = address.getHostString();
+            ServerConnector connector = connectors.open(server, host, address.getPort());
+            server.addConnector(connector);
+            // URI's constructor for parts would refuse some hosts that peers may have, by RFC 2396.
+            return URI.create(connectors.scheme() + "://" + (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":"
+                    + connector.getLocalPort());
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot listen at " + where + ": " + reasonOf(e), e);
+        } catch (IllegalArgumentException e) {
+            throw new UncheckedIOException(new IOException("cannot listen at " + where, e));
+        }
+    }
+
+    /** Jetty wraps the system's reason, and itself says only that the bind failed. */
+    private static String reasonOf(IOException failure) {
+        Throwable reason = failure.getCause() instanceof IOException cause ? cause : failure;
+        return String.valueOf(reason.getMessage());
+    }
+
+    /** Where the server listens, with the ports that were taken. Empty before the start and after the close. */
+    public synchronized List<URI> urls() {
+        return urls;
+    }
+
+    /** How many connections were closed because of {@link TransportConfig#access}, by reason. */
+    public SortedMap<String, Long> refusedConnections() {
+        return connectors.refused();
+    }
+
+    /** How many requests were answered with a status of 400 or above, by status. */
+    public SortedMap<Integer, Long> refusedRequests() {
+        return connectors.refusedRequests();
+    }
+
+    /** The selector threads, by a description; none unless the server runs. */
+    public Map<String, Executor> selectors() {
+        Server server = jetty;
+        return server == null ? Map.of() : Selectors.of("server", server);
+    }
+
+    /** How many connections of peers are open now. */
+    int connections() {
+        return connectors.connections();
+    }
+
+    /** Closes every connection, within the configured time. Later calls do nothing. */
+    @Override
+    public void close() {
+        close(ownDeadline());
+    }
+
+    private CloseDeadline ownDeadline() {
+        return new CloseDeadline(config.closeTimeout().toMillis(), clock::nanoTime);
+    }
+
+    /**
+     * Closes every connection, within a part of the deadline. Later calls do nothing.
+     *
+     * @param deadline shared with the other parts of the transport
+     */
+    public synchronized void close(CloseDeadline deadline) {
+        Server running = jetty;
+        if (running != null) {
+            jetty = null;
+            urls = List.of();
+            // At most half of what is left, so that a Raft that holds a post leaves time to the other parts.
+            responses.await(deadline.leftMillis() / 2);
+            stop(running, deadline);
+        }
+    }
+
+    private void stop(Server server, CloseDeadline deadline) {
+        deadline.stop(
+                "rafthttp-" + config.memberId() + "-stop", "the server of member " + config.memberId(), server::stop);
+        connectors.close();
+        for (Connector connector : server.getConnectors()) {
+            // Stopping a server that never started does not close the connectors that were opened for it.
+            ((ServerConnector) connector).close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "server of member " + config.memberId() + " at " + urls() + ", " + connections() + " connections";
+    }
+}

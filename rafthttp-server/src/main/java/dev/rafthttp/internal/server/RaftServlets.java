@@ -1,0 +1,85 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.server.connector.ClientTrust;
+import jakarta.servlet.http.HttpServlet;
+import java.util.Optional;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.ee11.servlet.ServletHolder;
+
+/**
+ * Everything that a member answers to its peers, as servlets to be mounted into a Jetty server: {@code /raft},
+ * {@code /raft/stream/…}, {@code /raft/snapshot} and {@code /raft/probing}; and {@code /version}, {@code /members} and
+ * {@code /downgrade/enabled}, for which etcd members ask.
+ *
+ * <p>The servlets hold no thread and no timer while there is no request, and need not be closed: streams are closed
+ * with the peers of the registry, and with the server.
+ */
+public final class RaftServlets {
+    private final ClusterGuard guard;
+    private final HttpServlet pipeline;
+    private final HttpServlet streams;
+    private final HttpServlet snapshots;
+    private final MemberAnswers responses;
+    private final LogLimiter errors;
+    private final TransportMetrics metrics;
+
+    /** Makes servlets that take no snapshots with databases, {@link SnapshotReceiver#NONE}. */
+    public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
+        this(environment, registry, SnapshotReceiver.NONE, Optional.empty());
+    }
+
+    /**
+     * @param environment what the peers in the registry share
+     * @param registry the peers whose streams and posts are accepted
+     * @param snapshotReceiver takes snapshots with their databases
+     * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
+     */
+    public RaftServlets(
+            PeerEnvironment environment,
+            PeerRegistry registry,
+            SnapshotReceiver snapshotReceiver,
+            Optional<TlsReloader> tls) {
+        this.guard = new ClusterGuard(environment, registry, new ClientTrust(tls));
+        this.pipeline = new PipelineServlet(environment, guard);
+        this.streams = new StreamServlet(environment, guard);
+        this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
+        this.responses = new MemberAnswers(environment, registry);
+        this.errors = new LogLimiter(environment.scheduler()::nanoTime);
+        this.metrics = environment.metrics();
+    }
+
+    /**
+     * Mounts the servlets.
+     *
+     * @param context at the root of its server, because peers expect {@code /raft} there. The server's idle timeout
+     *     must be longer than the configured stream timeout, or the server cuts streams. Filters before the servlets
+     *     must support asynchronous requests, and must not wrap the request or the response
+     */
+    public void addTo(ServletContextHandler context) {
+        mount(context, pipeline, Protocol.PIPELINE_PATH);
+        addStreamsTo(context);
+        mount(context, snapshots, Protocol.SNAPSHOT_PATH);
+        mount(context, new GetServlet(guard, responses::probing), Protocol.PROBING_PATH);
+        mount(context, new GetServlet(guard, responses::version), Protocol.VERSION_PATH);
+        mount(context, new GetServlet(guard, responses::members), Protocol.MEMBERS_PATH);
+        mount(context, new GetServlet(guard, responses::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
+    }
+
+    /** Mounts only the servlet for streams; otherwise as {@link #addTo}. */
+    public void addStreamsTo(ServletContextHandler context) {
+        mount(context, streams, Protocol.STREAM_PATH + "/*");
+    }
+
+    private void mount(ServletContextHandler context, HttpServlet servlet, String path) {
+        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors, metrics));
+        holder.setAsyncSupported(true);
+        context.addServlet(holder, path);
+    }
+}

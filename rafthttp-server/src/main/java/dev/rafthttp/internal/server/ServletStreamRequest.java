@@ -1,0 +1,158 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusingAnswer;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.Refusal.Asked;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Request;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A request for a stream, from a peer that has passed all checks, until it is accepted or refused. Any thread. */
+final class ServletStreamRequest implements StreamRequest {
+    private static final Logger LOG = LoggerFactory.getLogger(ServletStreamRequest.class);
+
+    private final PeerEnvironment environment;
+    private final ClusterGuard guard;
+    private final StreamTicker ticker;
+    private final Peer peer;
+    private final StreamType type;
+    private final Direction direction;
+    private final ServletContextRequest core;
+    private final AsyncContext exchange;
+    private final ConnectionMetaData connection;
+    private final Runnable cutter;
+    private final CompletableFuture<Void> over = new CompletableFuture<>();
+    private final AtomicBoolean answered = new AtomicBoolean();
+
+    ServletStreamRequest(
+            PeerEnvironment environment,
+            ClusterGuard guard,
+            StreamTicker ticker,
+            Peer peer,
+            StreamType type,
+            Direction direction,
+            HttpServletRequest request) {
+        this.environment = environment;
+        this.guard = guard;
+        this.ticker = ticker;
+        this.peer = peer;
+        this.type = type;
+        this.direction = direction;
+        this.core = ServletContextRequest.getServletContextRequest(request);
+        this.exchange = Exchanges.open(request);
+        this.connection = core.getConnectionMetaData();
+        this.cutter = Exchanges.cutter(exchange);
+        Request.addCompletionListener(core, failure -> over.complete(null));
+    }
+
+    @Override
+    public void accept() {
+        if (!answered.compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            if (direction == Direction.INBOUND) {
+                acceptPush();
+            } else {
+                acceptPull();
+            }
+        } catch (RuntimeException | Error e) {
+            // The caller logs it. The peer must not wait for a stream that nobody writes.
+            cutter.run();
+            Exchanges.complete(exchange);
+            throw e;
+        }
+    }
+
+    /** The request's body carries the peer's messages. */
+    private void acceptPush() {
+        StreamConnection stream = new StreamConnection(cutter, connection.getRemoteSocketAddress(), type, peer);
+        StreamReceiver receiver;
+        try {
+            receiver = peer.accept(type, stream, environment.config().streamTimeout());
+        } catch (PeerUnreachableException removedMeanwhile) {
+            refuse(guard.peerIsGone(removedMeanwhile));
+            return;
+        }
+        try {
+            log("peer {} at {} opened its {} stream{}");
+            response().setContentType(Protocol.OCTETS);
+            boolean hasFullAcks = core.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
+            if (hasFullAcks) {
+                response().setHeader(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
+            }
+            guard.closeWhenUntrusted(peer, connection, over, receiver::close);
+            new InboundPushStream(exchange, core, stream, peer, receiver, hasFullAcks, ticker, environment).open();
+        } catch (Error e) {
+            // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
+            receiver.close(e);
+            Exchanges.complete(exchange);
+        }
+    }
+
+    /** The response's body carries this member's messages. */
+    private void acceptPull() {
+        // A relay may have learned the version since the peer asked.
+        response()
+                .setHeader(
+                        Protocol.SERVER_VERSION, environment.announcedVersion().toString());
+        OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), cutter);
+        // WIRE: the peer waits for the headers, which must not wait for the first frame. If they cannot be written, the
+        // stream's first write fails too, and closes it in the usual way.
+        Exchanges.commit(exchange, () -> {
+            log("peer {} at {} reads its {} stream{}");
+            guard.closeWhenUntrusted(peer, connection, over, peer.attach(type, sink, false)::close);
+        });
+    }
+
+    private void log(String line) {
+        peer.streamLine(type)
+                .ifPresent(end -> LOG.info(line, peer.id(), connection.getRemoteSocketAddress(), type.label(), end));
+    }
+
+    @Override
+    public void refuse(RaftTransportException cause) {
+        if (answered.compareAndSet(false, true)) {
+            refuse(refusalFor(cause));
+        }
+    }
+
+    /** In a relay the cause may be the response of the next hop, which is passed on. */
+    private static RefusedException refusalFor(RaftTransportException cause) {
+        Refusal refusal = Refusal.of(Asked.STREAM, cause).orElse(Refusal.PEER_UNREACHABLE);
+        if (!(cause.getCause() instanceof RefusingAnswer reply)) {
+            return new RefusedException(refusal, cause.getMessage(), cause);
+        }
+        // WIRE: etcd takes any 410 for its removal, and any 200 for its stream.
+        boolean wouldMislead = HttpStatus.isSuccess(reply.status())
+                || (refusal != Refusal.REMOVED_MEMBER && Refusal.mayMeanRemoval(reply.status()));
+        return wouldMislead
+                ? new RefusedException(Refusal.NOT_A_MEMBER, cause.getMessage(), "it answered " + reply.status(), cause)
+                : new RefusedException(refusal, reply, cause);
+    }
+
+    private void refuse(RefusedException refused) {
+        guard.refuse(exchange, refused);
+    }
+
+    private HttpServletResponse response() {
+        return (HttpServletResponse) exchange.getResponse();
+    }
+}

@@ -1,0 +1,133 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.InboundStream;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.Peer;
+import java.net.SocketAddress;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The connection of one stream from a peer, while the stream is open.
+ *
+ * <p>A stream is ended by closing its connection. The sender then notices at once, and the reader that waits for bytes
+ * fails. If the request were completed instead, the sender would see a proper end; docs/adr/0004.
+ */
+final class StreamConnection implements InboundStream {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamConnection.class);
+
+    private final Runnable cutter;
+    private final SocketAddress address;
+    private final StreamType type;
+    private final Peer peer;
+    private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
+
+    /**
+     * Set by the first of two: the thread that closes, and the reader that has finished. The second completes the
+     * request.
+     */
+    private final AtomicBoolean firstIsThere = new AtomicBoolean();
+
+    private volatile Runnable completion = () -> {};
+    private volatile @Nullable ContentReader reader;
+
+    private enum State {
+        OPEN,
+        CLOSED,
+        /** The stream has ended. The connection is Jetty's again, and may carry another request. */
+        RELEASED
+    }
+
+    /** @param cutter breaks the request off; see {@link Exchanges#cutter} */
+    StreamConnection(Runnable cutter, SocketAddress address, StreamType type, Peer peer) {
+        this.cutter = cutter;
+        this.address = address;
+        this.type = type;
+        this.peer = peer;
+    }
+
+    /** Sets the reader. Call before the reader starts. */
+    void readBy(ContentReader reader) {
+        this.reader = reader;
+    }
+
+    @Override
+    public void resume() {
+        ContentReader reads = reader;
+        if (reads != null) {
+            reads.resume();
+        }
+    }
+
+    @Override
+    public void close(Throwable cause) {
+        if (state.compareAndSet(State.OPEN, State.CLOSED)) {
+            try {
+                log(cause);
+            } finally {
+                cut();
+            }
+        }
+    }
+
+    private void cut() {
+        try {
+            cutter.run();
+        } finally {
+            completeIfSecond();
+        }
+    }
+
+    /** Leaves the connection to Jetty, unless it was closed. Later calls of {@link #close} then do nothing. */
+    void release() {
+        state.compareAndSet(State.OPEN, State.RELEASED);
+    }
+
+    /**
+     * Completes the request. If another thread is closing the connection, that thread completes the request afterwards;
+     * otherwise the sender could see a proper end. The reader calls this once, after {@link #close} or
+     * {@link #release}.
+     */
+    void complete(Runnable complete) {
+        if (state.get() == State.RELEASED) {
+            complete.run();
+        } else {
+            completion = complete;
+            completeIfSecond();
+        }
+    }
+
+    private void completeIfSecond() {
+        if (!firstIsThere.compareAndSet(false, true)) {
+            completion.run();
+        }
+    }
+
+    private void log(Throwable cause) {
+        boolean isError = cause instanceof Error;
+        boolean isBroken = isError || cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException;
+        peer.streamLine(type)
+                .ifPresent(end -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
+                        .setCause(isError ? cause : null)
+                        .log(
+                                "closed the {} stream from peer {} at {}: {}{}",
+                                type.label(),
+                                peer.id(),
+                                address,
+                                cause instanceof RaftTransportException ? cause.getMessage() : cause.toString(),
+                                end));
+    }
+
+    @Override
+    public String toString() {
+        return "connection of the " + type.label() + " stream from peer " + peer.id() + " at " + address + ", " + state;
+    }
+}

@@ -1,0 +1,5 @@
+/** Where peers connect: limits, timeouts and TLS. */
+@NullMarked
+package dev.rafthttp.internal.server.connector;
+
+import org.jspecify.annotations.NullMarked;

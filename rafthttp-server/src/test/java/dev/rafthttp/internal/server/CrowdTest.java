@@ -1,0 +1,207 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Unauthenticated clients who open connections without end keep no member out, and cut none off. All come from one address. */
+class CrowdTest {
+    private static final AccessLimits FEW = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
+    private static final int CROWD = 4 * FEW.connections();
+
+    private final List<ScriptedPeer> crowd = new ArrayList<>();
+    private ReceivingMember member =
+            new ReceivingMember(builder -> builder.access(FEW).streamTimeout(Duration.ofMinutes(1)));
+
+    @AfterEach
+    void close() throws IOException {
+        for (ScriptedPeer each : crowd) {
+            each.close();
+        }
+        member.close();
+    }
+
+    private void open(String beginning) throws IOException {
+        for (int i = 0; i < CROWD; i++) {
+            ScriptedPeer stranger = new ScriptedPeer(member.url());
+            crowd.add(stranger);
+            stranger.send(beginning);
+        }
+        await().untilAsserted(() -> assertThat(member.connections()).isLessThanOrEqualTo(FEW.connections()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "POST /ra", "GET /raft/probing HTTP/1.1\r\nHost: x\r\nX-A: a"})
+    void shouldKeepAndAcceptStreamsWhenStrangersHoldTheirConnections(String beginning) throws Exception {
+        Frames frames = new Frames(StreamType.MESSAGE);
+        try (ScriptedPeer before = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+            open(beginning);
+
+            before.sendChunk(frames.of(frames.message(1)));
+            before.readAcksUpTo(1);
+            try (ScriptedPeer late = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+                open(beginning);
+
+                Frames appends = new Frames(StreamType.MSGAPP);
+                late.sendChunk(appends.of(appends.message(1)));
+                late.readAcksUpTo(1);
+            }
+        }
+    }
+
+    @Test
+    void shouldCloseAConnectionWhoseHeadDoesNotEnd() throws Exception {
+        member.close();
+        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0, 0)));
+        try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
+            slow.send("GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: x\r\nX-A: ");
+
+            slow.readToEndOfConnection();
+        }
+    }
+
+    @Test
+    void shouldCloseAConnectionWhoseNextHeadDoesNotEnd() throws Exception {
+        member.close();
+        // The first head has to arrive in this time too.
+        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
+        try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
+            slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
+            assertThat(slow.readResponse().status()).isEqualTo(200);
+            slow.send("GET ");
+
+            slow.readToEndOfConnection();
+        }
+    }
+
+    @Test
+    void shouldRefuseAPostWhenItsMemberUsesAllOfItsConnections() throws Exception {
+        for (int i = 0; i < FEW.connectionsPerMember(); i++) {
+            ScriptedPeer slow = new ScriptedPeer(member.url());
+            crowd.add(slow);
+            slow.send(Request.post(100).with("Expect", "100-continue").bytes());
+            assertThat(slow.readHead().status()).isEqualTo(100);
+        }
+
+        assertThat(ScriptedPeer.exchange(member, Request.post(0), new byte[0]).body())
+                .isEqualTo("too many connections of this member\n");
+    }
+
+    /** At one request per second, none of the test is forgotten while it runs. */
+    private static final AccessLimits ONE_PER_SECOND = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 1);
+
+    private static final byte[] NO_MESSAGE = {-1};
+    private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
+
+    @Test
+    void shouldLetAConnectionWaitSoonWhenItsPostsAreNoMessages() throws Exception {
+        member.close();
+        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            for (int i = 0; i < 12 && member.refused().isEmpty(); i++) {
+                peer.send(Request.post(NO_MESSAGE.length).bytes());
+                peer.send(NO_MESSAGE);
+                assertThat(peer.readResponse().status()).isEqualTo(400);
+                assertThat(i >= 10 || member.refused().isEmpty()).isTrue();
+            }
+        }
+
+        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+    }
+
+    /** Each of these streams counts as a hundred requests of its address, which may send a thousand at once. */
+    private void useUpTheRateOfTheAddress() throws IOException {
+        member.close();
+        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
+        for (int i = 0; i < 11; i++) {
+            try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+                peer.sendChunk(NO_MESSAGE);
+                peer.readToEndOfConnection();
+            }
+        }
+    }
+
+    @Test
+    void shouldLetRequestsOfNoMemberWaitWhenTheirAddressHasSentStreamsThatAreNoFrames() throws Exception {
+        useUpTheRateOfTheAddress();
+        assertThat(member.refused()).isEmpty();
+
+        ScriptedPeer.exchange(member, Request.post(0).with(Protocol.CLUSTER_ID, "beef"), new byte[0]);
+
+        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+    }
+
+    @Test
+    void shouldDelayNoRequestOfAMemberWhenAnotherClientHasUsedUpTheRateOfItsAddress() throws Exception {
+        useUpTheRateOfTheAddress();
+        Request probe = new Request("GET", Protocol.PROBING_PATH).without(Protocol.CLUSTER_ID);
+
+        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
+                        .status())
+                .isEqualTo(204);
+        assertThat(ScriptedPeer.exchange(member, probe, new byte[0]).status()).isEqualTo(200);
+        ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
+
+        assertThat(member.refused()).isEmpty();
+    }
+
+    @Test
+    void shouldLimitTheGetsOfAConnectionButNotThePostsWhenAMemberSendsMany() throws Exception {
+        member.close();
+        member = new ReceivingMember(builder -> builder.access(ONE_PER_SECOND));
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            for (int i = 0; i < 1200; i++) {
+                peer.send(Request.post(VOTE.length).bytes());
+                peer.send(VOTE);
+                assertThat(peer.readResponse().status()).isEqualTo(204);
+                assertThat(member.refused()).isEmpty();
+            }
+            for (int i = 0; i < 1200 && member.refused().isEmpty(); i++) {
+                peer.send(new Request("GET", Protocol.VERSION_PATH).bytes());
+                assertThat(peer.readResponse().status()).isEqualTo(200);
+            }
+        }
+        assertThat(member.refused()).containsOnly(entry("too_fast", 1L));
+    }
+
+    @Test
+    void shouldCloseTheLeastRecentlyUsedConnectionWhenThereAreTooMany() throws Exception {
+        byte[] probe = new Request("GET", Protocol.PROBING_PATH)
+                .without(Protocol.SERVER_FROM)
+                .bytes();
+        try (ScriptedPeer oldest = new ScriptedPeer(member.url())) {
+            for (int i = 0; i <= FEW.strangersPerAddress(); i++) {
+                ScriptedPeer other = new ScriptedPeer(member.url());
+                crowd.add(other);
+                for (ScriptedPeer each : List.of(other, oldest)) {
+                    each.send(probe);
+                    assertThat(each.readResponse().status()).isEqualTo(200);
+                }
+            }
+            crowd.get(0).readToEndOfConnection();
+        }
+    }
+
+    @Test
+    void shouldCountRefusedRequestsByTheirStatus() throws Exception {
+        ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
+        ScriptedPeer.exchange(member, Request.post(1), NO_MESSAGE);
+        ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), NO_MESSAGE);
+
+        await().untilAsserted(() -> assertThat(member.refusedRequests()).containsOnly(entry(400, 1L), entry(412, 1L)));
+    }
+}

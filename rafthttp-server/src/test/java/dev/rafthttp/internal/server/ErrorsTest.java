@@ -1,0 +1,131 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** An {@link Error} in any exchange ends that exchange, keeps nothing of it, and does not harm the next one. */
+class ErrorsTest {
+    private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
+    private static final byte[] SNAPSHOT = SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[MemoryBudget.FREE_BYTES]);
+
+    private ReceivingMember member = new ReceivingMember();
+
+    @AfterEach
+    void close() {
+        member.close();
+    }
+
+    /** Fresh each time, because a JVM may throw one and the same error again, with suppressed ones in it. */
+    private enum Failure implements Supplier<Error> {
+        MEMORY {
+            @Override
+            public Error get() {
+                return new OutOfMemoryError("of this test");
+            }
+        },
+        STACK {
+            @Override
+            public Error get() {
+                return new StackOverflowError("of this test");
+            }
+        }
+    }
+
+    static Stream<Arguments> heads() {
+        List<Request> requests = List.of(
+                Request.stream(StreamType.MSGAPP),
+                Request.stream(StreamType.MESSAGE),
+                Request.pull(StreamType.MSGAPP),
+                Request.pull(StreamType.MESSAGE),
+                Request.post(VOTE.length),
+                SnapshotPosts.withLength(SNAPSHOT.length),
+                new Request("GET", Protocol.MEMBERS_PATH));
+        return requests.stream()
+                .flatMap(request -> Stream.of(Failure.values()).map(failure -> Arguments.of(request, failure)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("heads")
+    void shouldAnswerWhenAnErrorIsThrownBeforeTheBodyIsRead(Request request, Failure failure) throws Exception {
+        member.failure = failure;
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            peer.send(request.bytes());
+
+            assertThat(peer.readHead().status()).isEqualTo(503);
+            peer.readToEndOfConnection();
+        }
+
+        member.failure = null;
+        assertWorks();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldAnswerAPostWhenRaftThrowsAnError(Failure failure) throws Exception {
+        member.raft = message -> {
+            throw failure.get();
+        };
+
+        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
+                        .status())
+                .isEqualTo(500);
+
+        member.raft = message -> {};
+        assertWorks();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldAnswerASnapshotWhenItsReceiverThrowsAnError(Failure failure) throws Exception {
+        member.snapshots = (message, database) -> {
+            throw failure.get();
+        };
+
+        assertThat(ScriptedPeer.exchange(member, SnapshotPosts.withLength(SNAPSHOT.length), SNAPSHOT)
+                        .status())
+                .isEqualTo(500);
+
+        assertWorks();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldCloseAStreamWhenRaftThrowsAnError(Failure failure) throws Exception {
+        member.raft = message -> {
+            throw failure.get();
+        };
+        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+            peer.sendChunk(new Frames(StreamType.MESSAGE).of(Frames.message(MessageType.MsgVote, 7)));
+
+            assertThat(peer.isCut()).isTrue();
+        }
+
+        member.raft = message -> {};
+        assertWorks();
+    }
+
+    /** The error was counted, no exchange is left, nothing of any is kept, and a message arrives. */
+    private void assertWorks() throws IOException {
+        await().untilAsserted(() -> assertThat(member.errors).hasValue(1));
+        await().untilAsserted(() -> assertThat(member.connections()).isZero());
+        assertThat(member.received.bytes()).isZero();
+        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
+                        .status())
+                .isEqualTo(204);
+    }
+}

@@ -1,0 +1,239 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.server.ScriptedPeer.Answer;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpURI;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.http.MetaData;
+import org.eclipse.jetty.http2.api.Session;
+import org.eclipse.jetty.http2.api.Stream;
+import org.eclipse.jetty.http2.client.HTTP2Client;
+import org.eclipse.jetty.http2.frames.HeadersFrame;
+import org.eclipse.jetty.http2.server.HTTP2CServerConnectionFactory;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A transport in an application's own server, which has other protocols and other rules of trust. */
+class MountedTest {
+    private static final MemberId PEER = ReceivingMember.PEER;
+
+    private final LogLines log = LogLines.of(JettyRaftTransport.class);
+    private final RecordingCallback raft = new RecordingCallback();
+    private final TransportConfig.Builder config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe));
+    private final Server jetty = new Server();
+    private final HTTP2Client client = new HTTP2Client();
+    private JettyRaftTransport transport;
+    private URI url;
+
+    @TempDir
+    private Path folder;
+
+    private void mount(Dialect dialect, String peerUrl, ConnectionFactory... protocols) throws Exception {
+        transport = JettyRaftTransport.builder(config.build(), raft).build();
+        ServerConnector connector = new ServerConnector(jetty, protocols);
+        connector.setHost("127.0.0.1");
+        connector.setIdleTimeout(Duration.ofMinutes(5).toMillis());
+        jetty.addConnector(connector);
+        ServletContextHandler context = new ServletContextHandler("/");
+        transport.mountOn(context);
+        jetty.setHandler(context);
+        jetty.start();
+        transport.start();
+        transport.addPeer(PEER, List.of(URI.create(peerUrl)), dialect);
+        url = URI.create("http://127.0.0.1:" + connector.getLocalPort());
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        client.stop();
+        transport.close();
+        jetty.stop();
+        log.close();
+    }
+
+    @Test
+    void shouldWarnThatTheLimitsDoNotApplyWhenMounted() throws Exception {
+        mount(Dialect.PUSH, "http://127.0.0.1:1", new HttpConnectionFactory());
+
+        assertThat(log.warnings()).singleElement().asString().contains("has to limit connections");
+    }
+
+    private Session connectByHttp2(Dialect dialect) throws Exception {
+        mount(dialect, "http://127.0.0.1:1", new HTTP2CServerConnectionFactory(new HttpConfiguration()));
+        client.start();
+        return client.connect(new InetSocketAddress(url.getHost(), url.getPort()), new Session.Listener() {})
+                .get();
+    }
+
+    /** A request of peer 2 on one HTTP/2 stream. The body of a POST never ends. */
+    private final class Exchange implements Stream.Listener {
+        private final CompletableFuture<Integer> status = new CompletableFuture<>();
+        private final Stream stream;
+
+        Exchange(Session session, String method, String path, String cluster) throws Exception {
+            HttpFields headers = HttpFields.build()
+                    .put(Protocol.CLUSTER_ID, cluster)
+                    .put(Protocol.SERVER_VERSION, "3.6.0")
+                    .put(Protocol.SERVER_FROM, PEER.toString())
+                    .put(Protocol.RAFT_TO, ReceivingMember.ID.toString());
+            MetaData request = new MetaData.Request(method, HttpURI.from(url + path), HttpVersion.HTTP_2, headers);
+            stream = session.newStream(new HeadersFrame(request, null, method.equals("GET")), this)
+                    .get();
+        }
+
+        @Override
+        public void onHeaders(Stream stream, HeadersFrame frame) {
+            if (frame.getMetaData() instanceof MetaData.Response response) {
+                status.complete(response.getStatus());
+            }
+            Stream.Listener.super.onHeaders(stream, frame);
+        }
+
+        int status() {
+            await().until(status::isDone);
+            return status.join();
+        }
+    }
+
+    private void assertThatOnlyItIsReset(Exchange exchange, Session session) throws Exception {
+        await().until(() -> exchange.stream.isReset() || session.isClosed());
+
+        assertThat(new Exchange(session, "GET", "/application", "cafe").status())
+                .isEqualTo(404);
+        assertThat(session.isClosed()).isFalse();
+    }
+
+    @Test
+    void shouldKeepTheHttp2ConnectionWhenAPushStreamTimesOut() throws Exception {
+        Session session = connectByHttp2(Dialect.PUSH);
+
+        Exchange silent = new Exchange(session, "POST", Protocol.PUSH_MESSAGE_PATH, "cafe");
+
+        assertThat(silent.status()).isEqualTo(200);
+        assertThatOnlyItIsReset(silent, session);
+    }
+
+    @Test
+    void shouldKeepTheHttp2ConnectionWhenAPullStreamIsClosed() throws Exception {
+        Session session = connectByHttp2(Dialect.ETCD);
+        Exchange pull = new Exchange(session, "GET", Protocol.pullPath(StreamType.MESSAGE, PEER), "cafe");
+        assertThat(pull.status()).isEqualTo(200);
+
+        transport.removePeer(PEER);
+
+        assertThatOnlyItIsReset(pull, session);
+    }
+
+    @Test
+    void shouldKeepTheHttp2ConnectionWhenTheBodyOfARefusedPostDoesNotEnd() throws Exception {
+        Session session = connectByHttp2(Dialect.PUSH);
+
+        Exchange post = new Exchange(session, "POST", Protocol.PIPELINE_PATH, "beef");
+
+        assertThat(post.status()).isEqualTo(412);
+        assertThatOnlyItIsReset(post, session);
+    }
+
+    @Test
+    void shouldRefuseACertificateWhenOnlyTheApplicationTrustsIt() throws Exception {
+        TestCa ca = new TestCa("ca");
+        TestCa other = new TestCa("other");
+        Path both = Files.writeString(folder.resolve("both.pem"), ca.pem() + other.pem());
+        PeerTls own = ca.mutual(folder, "one", "127.0.0.1");
+        PeerTls revoked = ca.mutual(folder, "revoked", "127.0.0.1");
+        Path list = Files.writeString(
+                folder.resolve("list.pem"),
+                TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
+        config.tls(own.refusingRevoked(list)).streamTimeout(Duration.ofMinutes(1));
+        SslContextFactory.Server tls = new SslContextFactory.Server();
+        tls.setSslContext(context(own, both));
+        tls.setNeedClientAuth(true);
+        mount(
+                Dialect.PUSH,
+                "https://127.0.0.1:1",
+                new SslConnectionFactory(tls, "http/1.1"),
+                new HttpConnectionFactory());
+        byte[] vote = Frames.message(MessageType.MsgVote, 7).toByteArray();
+
+        for (PeerTls refused : List.of(revoked, other.mutual(folder, "foreign", "127.0.0.1"))) {
+            assertThat(List.of(
+                            ask(context(refused, both), Request.post(vote.length), vote),
+                            ask(context(refused, both), Request.stream(StreamType.MESSAGE), new byte[0]),
+                            ask(context(refused, both), SnapshotPosts.withLength(0), new byte[0]),
+                            ask(context(refused, both), new Request("GET", Protocol.MEMBERS_PATH), new byte[0])))
+                    .containsOnly("412 certificate not trusted");
+        }
+
+        assertThat(raft.processed()).isEmpty();
+        PeerTls two = ca.mutual(folder, "two", "127.0.0.1");
+        assertThat(ask(context(two, both), Request.post(vote.length), vote)).isEqualTo("204");
+
+        try (ScriptedPeer stream = send(
+                        context(two, both), Request.stream(StreamType.MESSAGE).without("Expect"));
+                ScriptedPeer post =
+                        send(context(two, both), Request.post(vote.length).with("Expect", "100-continue"))) {
+            assertThat(stream.readHead().status()).isEqualTo(200);
+            assertThat(post.readHead().status()).isEqualTo(100);
+
+            Files.writeString(list, TestCa.pem(ca.revoke(TlsMaterial.load(two).certificate())));
+
+            assertThat(stream.isCut()).isTrue();
+            post.send(vote);
+            assertThat(post.readResponse().status()).isEqualTo(412);
+        }
+    }
+
+    private static SSLContext context(PeerTls files, Path trusted) throws IOException {
+        return TlsMaterial.load(PeerTls.mutual(files.certFile(), files.keyFile(), trusted))
+                .newContext();
+    }
+
+    private ScriptedPeer send(SSLContext as, Request request) throws IOException {
+        ScriptedPeer peer = new ScriptedPeer(as.getSocketFactory().createSocket(), url);
+        peer.send(request.with("Host", url.getHost()).bytes());
+        return peer;
+    }
+
+    private String ask(SSLContext as, Request request, byte[] body) throws IOException {
+        try (ScriptedPeer peer = send(as, request)) {
+            peer.send(body);
+            Answer response = peer.readResponse();
+            return (response.status() + " " + response.body()).strip();
+        }
+    }
+}

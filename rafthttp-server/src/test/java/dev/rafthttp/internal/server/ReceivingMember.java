@@ -1,0 +1,298 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.fixture.Backpressure;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.PeerMetrics;
+import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.SystemScheduler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.jspecify.annotations.Nullable;
+
+/** The inbound half of member 1 of cluster cafe on a free port, with peer 2, and a Raft node that notes what it is given. */
+final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable {
+    static final MemberId ID = new MemberId(1);
+    static final MemberId PEER = new MemberId(2);
+
+    final Queue<Message> processed = new ConcurrentLinkedQueue<>();
+
+    /** Which member brought each of them. */
+    final Queue<MemberId> senders = new ConcurrentLinkedQueue<>();
+
+    final Queue<Lane> corrupted = new ConcurrentLinkedQueue<>();
+    final Queue<String> snapshotOutcomes = new ConcurrentLinkedQueue<>();
+    /** How many exchanges an error has ended. */
+    final AtomicInteger errors = new AtomicInteger();
+
+    final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
+    final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
+    final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
+    final Backpressure room = new Backpressure(processed::add);
+    final MemoryBudget received = new MemoryBudget(256 << 20);
+    volatile boolean running = true;
+
+    /** Whether a member that introduces itself becomes a remote. */
+    volatile boolean joining;
+
+    /** Thrown while the head of a request is looked at; null: nothing. */
+    volatile @Nullable Supplier<Error> failure;
+
+    volatile Raft raft = message -> {};
+    volatile SnapshotReceiver snapshots = SnapshotReceiver.NONE;
+
+    private final boolean acceptsUnknownTypes;
+    private final QueuedThreadPool threads = new QueuedThreadPool();
+    private final UUID instance = UUID.randomUUID();
+    private final Dialect dialect;
+    private final SystemScheduler scheduler = new SystemScheduler("test-scheduler");
+    private final PeerEnvironment environment;
+    private final RaftHttpServer server;
+
+    /** What the node does with a message before it is noted. */
+    @FunctionalInterface
+    interface Raft {
+        void take(Message message) throws Exception;
+    }
+
+    /** Notes what tests ask for. */
+    private final class Metrics implements TransportMetrics {
+        @Override
+        public PeerMetrics forPeer(MemberId peer) {
+            return new PeerMetrics() {
+                @Override
+                public void corrupt(Lane lane) {
+                    corrupted.add(lane);
+                }
+
+                @Override
+                public void snapshotReceived(long bytes, long nanos) {
+                    snapshotOutcomes.add("received " + bytes);
+                }
+
+                @Override
+                public void snapshotReceiveFailed(long bytes) {
+                    snapshotOutcomes.add("failed " + bytes);
+                }
+            };
+        }
+
+        @Override
+        public void exchangeFailed() {
+            errors.incrementAndGet();
+        }
+    }
+
+    ReceivingMember() {
+        this(builder -> builder);
+    }
+
+    ReceivingMember(UnaryOperator<TransportConfig.Builder> configured) {
+        this(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, configured);
+    }
+
+    /** One whose peers speak that dialect, which are then watched as a transport watches its own. */
+    ReceivingMember(
+            MemberId id,
+            MemberId peer,
+            Dialect dialect,
+            StreamCoupler coupler,
+            UnaryOperator<TransportConfig.Builder> configured) {
+        this(id, peer, dialect, coupler, configured, false);
+    }
+
+    private ReceivingMember(
+            MemberId id,
+            MemberId peer,
+            Dialect dialect,
+            StreamCoupler coupler,
+            UnaryOperator<TransportConfig.Builder> configured,
+            boolean acceptsUnknownTypes) {
+        this.acceptsUnknownTypes = acceptsUnknownTypes;
+        this.dialect = dialect;
+        // No stream may end because a test got no processor for a second.
+        TransportConfig config = configured
+                .apply(TransportConfig.builder(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
+                .build();
+        environment =
+                new PeerEnvironment(config, this, scheduler, threads, new Random(1), new Metrics(), coupler, received);
+        addPeer(peer);
+        threads.setDaemon(true);
+        LifeCycle.start(threads);
+        server = new RaftHttpServer(
+                config,
+                servlets(),
+                threads,
+                scheduler,
+                Optional.empty(),
+                List.of(new InetSocketAddress("127.0.0.1", 0)));
+        server.bind();
+        server.start();
+    }
+
+    static ReceivingMember acceptingUnknownTypes(boolean accepts) {
+        return new ReceivingMember(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder, accepts);
+    }
+
+    @Override
+    public boolean acceptsUnknownTypes() {
+        return acceptsUnknownTypes;
+    }
+
+    RaftServlets servlets() {
+        return new RaftServlets(
+                environment, this, (snapshot, database) -> snapshots.receive(snapshot, database), Optional.empty());
+    }
+
+    URI url() {
+        return server.urls().get(0);
+    }
+
+    int connections() {
+        return server.connections();
+    }
+
+    /** The connections that were closed, and the requests that had to wait, because of limits. */
+    Map<String, Long> refused() {
+        return server.refusedConnections();
+    }
+
+    Map<Integer, Long> refusedRequests() {
+        return server.refusedRequests();
+    }
+
+    QueuedThreadPool threads() {
+        return threads;
+    }
+
+    /** Adds a peer to which nothing is sent. */
+    Peer addPeer(MemberId id) {
+        Peer peer = new Peer(
+                environment,
+                id,
+                List.of(URI.create("http://127.0.0.1:1")),
+                dialect,
+                false,
+                // Nothing is posted here, and each post is told so: none stays without an account.
+                (base, message, outcome) -> outcome.failed(new IOException("nothing listens there")));
+        peers.put(id, peer);
+        peer.start();
+        return peer;
+    }
+
+    /** What was dropped of what came from peer 2, by reason. */
+    Map<DropReason, Long> dropped(Lane lane) {
+        return peers.get(PEER).status().lanes().get(lane).dropped();
+    }
+
+    void removePeer(MemberId id) {
+        peers.remove(id).close();
+    }
+
+    @Override
+    public Optional<Peer> find(MemberId id) {
+        return Optional.ofNullable(peers.get(id));
+    }
+
+    @Override
+    public List<Peer> all() {
+        failIfAsked();
+        return List.copyOf(peers.values());
+    }
+
+    @Override
+    public void introduced(MemberId id, String peerUrls) {
+        introduced.put(id, peerUrls);
+        if (joining) {
+            addPeer(id);
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        failIfAsked();
+        return running;
+    }
+
+    @Override
+    public UUID instance() {
+        return instance;
+    }
+
+    private void failIfAsked() {
+        Supplier<Error> asked = failure;
+        if (asked != null) {
+            throw asked.get();
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message, MemberId sender) throws Exception {
+        CompletionStage<Void> taken = process(message);
+        senders.add(sender);
+        return taken;
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message) throws Exception {
+        raft.take(message);
+        return room.take(message);
+    }
+
+    @Override
+    public boolean isIdRemoved(MemberId id) {
+        return removed.contains(id);
+    }
+
+    @Override
+    public void reportUnreachable(MemberId id) {}
+
+    @Override
+    public void reportSnapshot(MemberId id, SnapshotStatus status) {}
+
+    @Override
+    public void reportRemoved(RemovedMemberException cause) {}
+
+    void closeServer() {
+        server.close();
+    }
+
+    @Override
+    public void close() {
+        server.close();
+        peers.values().forEach(Peer::close);
+        scheduler.close();
+        LifeCycle.stop(threads);
+    }
+}

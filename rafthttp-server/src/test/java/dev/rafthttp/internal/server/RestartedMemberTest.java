@@ -1,0 +1,76 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.SocketException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Without TLS, another client takes a lane of a member while that restarts. */
+class RestartedMemberTest {
+    private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
+        TransportConfig config = TransportConfig.builder(id, new ClusterId(0xcafe))
+                .probeInterval(Duration.ofSeconds(1))
+                .streamTimeout(Duration.ofMinutes(5))
+                .build();
+        JettyRaftTransport transport = JettyRaftTransport.builder(config, raft)
+                .listen("127.0.0.1", port)
+                .build();
+        transport.start();
+        return transport;
+    }
+
+    @Test
+    void shouldGiveTheLaneToTheProcessAtTheMembersUrlWhenAnotherClientHoldsIt() throws Exception {
+        URI url = FreeUrls.next();
+        RecordingCallback raft = new RecordingCallback();
+        Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INSTANCE, "another client");
+        byte[] alive = new Frames(StreamType.MESSAGE).linkHeartbeats(1);
+        try (JettyRaftTransport one = started(ReceivingMember.ID, raft, 0);
+                ScriptedPeer other = new ScriptedPeer(one.urls().get(0))) {
+            one.addPeer(ReceivingMember.PEER, List.of(url));
+            other.send(stream.bytes());
+            assertThat(other.readHead().status()).isEqualTo(200);
+            other.sendChunk(alive);
+            assertThat(other.readAck()).isZero();
+
+            try (JettyRaftTransport two = started(ReceivingMember.PEER, new RecordingCallback(), url.getPort())) {
+                two.addPeer(ReceivingMember.ID, one.urls());
+
+                await().until(() -> isRefused(other, alive));
+                await().until(() ->
+                        two.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
+                try (ScriptedPeer again = new ScriptedPeer(one.urls().get(0))) {
+                    again.send(stream.bytes());
+                    assertThat(again.readHead().status()).isEqualTo(503);
+                }
+                two.send(Frames.message(MessageType.MsgHeartbeat, 1));
+                await().until(() -> raft.processed().size() == 1);
+            }
+        }
+    }
+
+    private static boolean isRefused(ScriptedPeer peer, byte[] frame) throws IOException {
+        try {
+            peer.sendChunk(frame);
+            return false;
+        } catch (SocketException cut) {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Collections;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives anything to what reads the body of {@code POST /raft/snapshot}. */
+public class SnapshotBodyFuzzTest {
+    private static final int ALLOCATED_PER_BYTE = 1_000;
+    private static final int LIMIT = 4 << 10;
+    private static final long BUDGET = 128 << 10;
+
+    /** Jazzer's entry. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, SnapshotBodyFuzzTest::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldGiveTheMessageAndLeaveTheDatabaseOrRefuseWhateverArrives(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(byte[] input) {
+        MemoryBudget budget = new MemoryBudget(BUDGET);
+        SnapshotBody body = new SnapshotBody(
+                new SequenceInputStream(Collections.enumeration(Pieces.of(input).stream()
+                        .map(piece -> (InputStream) new ByteArrayInputStream(piece))
+                        .toList())),
+                new BodyPace(AccessLimits.OF_JVM, () -> 0));
+        try (MemoryBudget.Charge charge = budget.open()) {
+            Message message = body.readMessage(LIMIT, charge);
+            int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());
+            assertThat(message).isEqualTo(Message.parseFrom(Arrays.copyOfRange(input, Long.BYTES, end)));
+            assertThat(body.readAllBytes()).isEqualTo(Arrays.copyOfRange(input, end, input.length));
+            body.finish();
+        } catch (RefusedException refused) {
+            assertThat(refused.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_NO_ROOM);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        assertThat(budget.bytes()).isZero();
+    }
+}

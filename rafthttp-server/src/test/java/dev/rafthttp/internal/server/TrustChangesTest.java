@@ -1,0 +1,235 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.SocketException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A client was member 2 when it came, and is no longer. */
+class TrustChangesTest {
+    private static final MemberId PEER = ReceivingMember.PEER;
+    private static final List<URI> NEW_URLS = List.of(URI.create("https://127.0.0.1:1"));
+    private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
+
+    private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
+    private final TestCa ca = new TestCa("ca");
+    private final RecordingCallback raft = new RecordingCallback();
+    private final CountDownLatch snapshotBegun = new CountDownLatch(1);
+    private JettyRaftTransport transport;
+    private PeerTls old;
+
+    @TempDir
+    private Path folder;
+
+    enum Change {
+        MOVED,
+        ADDED_AGAIN_AT_ANOTHER_HOST,
+        REMOVED_FROM_TRANSPORT,
+        REMOVED_FROM_CLUSTER
+    }
+
+    private void start(Dialect dialect) throws IOException {
+        old = ca.mutual(folder, "old", "localhost");
+        TransportConfig config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+                .tls(ca.mutual(folder, "one", "127.0.0.1"))
+                .streamTimeout(Duration.ofMinutes(1))
+                .build();
+        transport = JettyRaftTransport.builder(config, raft)
+                .listen("127.0.0.1", 0)
+                .snapshotReceiver((message, data) -> {
+                    snapshotBegun.countDown();
+                    data.transferTo(OutputStream.nullOutputStream());
+                    return raft.process(message);
+                })
+                .build();
+        transport.start();
+        transport.addPeer(PEER, List.of(URI.create("https://localhost:1")), dialect);
+    }
+
+    @AfterEach
+    void close() {
+        transport.close();
+        handshakes.close();
+    }
+
+    private void make(Change change) {
+        switch (change) {
+            case MOVED -> transport.updatePeer(PEER, NEW_URLS);
+            case ADDED_AGAIN_AT_ANOTHER_HOST -> {
+                transport.removePeer(PEER);
+                transport.addPeer(PEER, NEW_URLS);
+            }
+            case REMOVED_FROM_TRANSPORT -> transport.removePeer(PEER);
+            case REMOVED_FROM_CLUSTER -> raft.remove(PEER);
+        }
+    }
+
+    private ScriptedPeer send(PeerTls as, Request request) throws IOException {
+        ScriptedPeer peer = new ScriptedPeer(
+                TlsMaterial.load(as).newContext().getSocketFactory().createSocket(), url());
+        peer.send(request.bytes());
+        return peer;
+    }
+
+    private URI url() {
+        return transport.urls().get(0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldCloseTheStreamOfTheOldHostAndAcceptTheNewOneWhenAMemberMoves(Dialect dialect) throws Exception {
+        start(dialect);
+        Request stream = dialect == Dialect.PUSH
+                ? Request.stream(StreamType.MESSAGE).without("Expect")
+                : Request.pull(StreamType.MESSAGE);
+        try (ScriptedPeer before = send(old, stream.with(Protocol.INSTANCE, "old"))) {
+            assertThat(before.readHead().status()).isEqualTo(200);
+
+            make(Change.MOVED);
+
+            assertThat(before.isCut()).isTrue();
+            try (ScriptedPeer again = send(old, stream);
+                    ScriptedPeer moved =
+                            send(ca.mutual(folder, "new", "127.0.0.1"), stream.with(Protocol.INSTANCE, "new"))) {
+                assertThat(again.readHead().status()).isEqualTo(412);
+                assertThat(moved.readHead().status()).isEqualTo(200);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MOVED, 412",
+        "ADDED_AGAIN_AT_ANOTHER_HOST, 412",
+        "REMOVED_FROM_TRANSPORT, 404",
+        "REMOVED_FROM_CLUSTER, 403"
+    })
+    void shouldRefuseAPostAtItsEndWhenItsSenderHasChanged(Change change, int status) throws Exception {
+        start(Dialect.PUSH);
+        try (ScriptedPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
+            assertThat(peer.readHead().status()).isEqualTo(100);
+
+            make(change);
+            peer.send(VOTE);
+
+            assertThat(peer.readResponse().status()).isEqualTo(status);
+        }
+        assertThat(raft.processed()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldRefuseASnapshotAtItsEndWhenItsSenderHasChanged(Change change) throws Exception {
+        start(Dialect.PUSH);
+        try (ScriptedPeer peer = send(old, SnapshotPosts.chunked())) {
+            peer.sendChunk(SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[100]));
+            await().until(() -> snapshotBegun.getCount() == 0);
+
+            make(change);
+            peer.endBody();
+
+            assertThat(peer.readResponse().status()).isEqualTo(500);
+        }
+        assertThat(raft.processed()).isEmpty();
+    }
+
+    private SSLContext validBetween(Instant from, Instant until) throws IOException {
+        TestCa.Issued issued = ca.issueValid("client", "127.0.0.1", from, until);
+        Path both = Files.writeString(folder.resolve("client.pem"), issued.certificatePem() + issued.keyPem());
+        return TlsMaterial.load(PeerTls.mutual(both, both, folder.resolve("one-ca.pem")))
+                .newContext();
+    }
+
+    /** @param sessionCreated the same for a session and those that resume it; 0 if the handshake failed */
+    private record Outcome(long sessionCreated, boolean isAnswered) {}
+
+    private Outcome probe(SSLContext as, String protocol) throws IOException {
+        SSLSocket socket = (SSLSocket) as.getSocketFactory().createSocket();
+        socket.setEnabledProtocols(new String[] {protocol});
+        long created = 0;
+        try (ScriptedPeer peer = new ScriptedPeer(socket, url())) {
+            socket.startHandshake();
+            created = socket.getSession().getCreationTime();
+            peer.send(new Request("GET", Protocol.PROBING_PATH)
+                    .without(Protocol.SERVER_FROM)
+                    .bytes());
+            assertThat(peer.readResponse().status()).isEqualTo(200);
+            return new Outcome(created, true);
+        } catch (SSLException | SocketException | EOFException refused) {
+            return new Outcome(created, false);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void shouldAnswerNoRequestWhenASessionIsResumedAfterItsCertificateHasExpired(String protocol) throws Exception {
+        start(Dialect.PUSH);
+        Instant until;
+        SSLContext client;
+        Outcome first;
+        // On a busy machine the certificate may expire before its first use.
+        int seconds = 2;
+        do {
+            until = Instant.now().plusSeconds(seconds++).truncatedTo(ChronoUnit.SECONDS);
+            client = validBetween(Instant.EPOCH, until);
+            first = probe(client, protocol);
+        } while (!first.isAnswered() && Instant.now().isAfter(until));
+        assertThat(first.isAnswered()).isTrue();
+        await().until(Instant::now, until.plusMillis(1)::isBefore);
+
+        assertThat(probe(client, protocol)).isEqualTo(new Outcome(first.sessionCreated(), false));
+        await().untilAsserted(() -> assertThat(handshakes.warnings())
+                .anySatisfy(line -> assertThat(line).contains("CN=client", " expired at ")));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, its certificate has expired, expired at 2002-01-01T00:00:00Z",
+        "2101-01-01T00:00:00Z, 2102-01-01T00:00:00Z, its certificate is not valid yet, is not valid before 2101-01-01T00:00:00Z"
+    })
+    void shouldLogTheDatesWhenACertificateIsNotValidNow(Instant from, Instant until, String reason, String date)
+            throws Exception {
+        start(Dialect.PUSH);
+
+        assertThat(probe(validBetween(from, until), "TLSv1.3").isAnswered()).isFalse();
+
+        await().untilAsserted(() -> assertThat(handshakes.warnings())
+                .singleElement()
+                .asString()
+                .contains(reason, "CN=client", date, "this machine's time is "));
+    }
+}

@@ -1,0 +1,87 @@
+package dev.rafthttp.internal.server.connector;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import javax.net.ssl.SSLHandshakeException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RefusedHandshakesTest {
+    private final VirtualScheduler scheduler = new VirtualScheduler();
+    private final RefusedHandshakes handshakes = new RefusedHandshakes(scheduler::nanoTime);
+    private final LogLines log = LogLines.of(RefusedHandshakes.class);
+
+    @AfterEach
+    void close() {
+        log.close();
+    }
+
+    private void refuse(String said) {
+        handshakes.log(new InetSocketAddress("192.0.2.7", 4711), new SSLHandshakeException(said));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "Empty client certificate chain | it presents no certificate of the trusted CA",
+                "(certificate_required) Empty client certificate chain | it presents no certificate of the trusted CA",
+                "the certificate of CN=a comes from the CA CN=b, which is not trusted | its certificate is not trusted",
+                "(certificate_unknown) the certificate of CN=a is refused: no path | its certificate is not trusted",
+                "Received fatal alert: certificate_unknown | it rejects our certificate",
+                "Unrecognized SSL message, plaintext connection? | it does not use TLS",
+                "no whole handshake within 10 s | it did not end the handshake in time",
+                "Broken pipe | it closed the connection",
+                "anything else | TLS failed",
+            })
+    void shouldSayInWordsWhyWhenTlsFails(String said, String reason) {
+        refuse(said);
+
+        assertThat(log.warnings())
+                .singleElement()
+                .asString()
+                .startsWith("refused a TLS connection from /192.0.2.7:4711: " + reason)
+                .endsWith(" (" + said + "); 0 more since the last such line");
+    }
+
+    @Test
+    void shouldSayOncePerReasonAndIntervalWhenManyAreRefused() {
+        for (int i = 0; i < 3; i++) {
+            refuse("Empty client certificate chain");
+            refuse("the certificate of CN=a is refused");
+        }
+        scheduler.advance(Duration.ofSeconds(5));
+        refuse("Empty client certificate chain");
+
+        assertThat(log.warnings())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("no certificate").contains("; 0 more"),
+                        line -> assertThat(line).contains("not trusted").contains("; 0 more"),
+                        line -> assertThat(line).contains("no certificate").contains("; 2 more"));
+    }
+
+    @Test
+    void shouldLogOneShortLineWhenACertificateQuotesManyAndControlCharacters() {
+        refuse("the certificate of CN=evil\n2026 ERROR \u001b[31mforged" + "x".repeat(10_000));
+
+        assertThat(log.warnings())
+                .singleElement()
+                .asString()
+                .hasSizeLessThan(600)
+                .doesNotContain("\n", "\u001b");
+    }
+
+    @Test
+    void shouldSayWhatItIsWhenAFailureHasNoMessage() {
+        handshakes.log(new InetSocketAddress("192.0.2.7", 1), new IOException());
+
+        assertThat(log.warnings()).singleElement().asString().contains("TLS failed (java.io.IOException)");
+    }
+}

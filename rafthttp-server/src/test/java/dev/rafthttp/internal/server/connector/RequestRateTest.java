@@ -1,0 +1,112 @@
+package dev.rafthttp.internal.server.connector;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.server.connector.Visitors.Reason;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.LocalConnector;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.Test;
+
+class RequestRateTest {
+    private static final int PER_SECOND = 10;
+
+    /** An eighth of them is more than the test opens, so none is closed for being one too many. */
+    private static final int CONNECTIONS = 16 * RequestRate.IN_A_ROW;
+
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1) / PER_SECOND;
+
+    private final RequestRate rate = new RequestRate(PER_SECOND);
+
+    private void useUp(Object sender, long now) {
+        for (int i = 0; i < RequestRate.IN_A_ROW; i++) {
+            assertThat(rate.waitNanos(sender, 1, now)).isZero();
+        }
+    }
+
+    @Test
+    void shouldLetRequestsWaitUntilTheyComeAtTheRate() {
+        useUp("a", 0);
+
+        assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(INTERVAL_NANOS);
+        assertThat(rate.waitNanos("a", 1, 0)).isEqualTo(2 * INTERVAL_NANOS);
+        assertThat(rate.waitNanos("a", 1, 3 * INTERVAL_NANOS)).isZero();
+        assertThat(rate.waitNanos("b", 1, 0)).as("another sender").isZero();
+    }
+
+    @Test
+    void shouldLetNoRequestWaitLongHoweverManyCameBefore() {
+        for (int i = 0; i < 2 * RequestRate.IN_A_ROW; i++) {
+            assertThat(rate.waitNanos("a", 1, 0)).isLessThanOrEqualTo(RequestRate.MOST_NANOS);
+        }
+
+        useUp("a", RequestRate.IN_A_ROW * INTERVAL_NANOS + RequestRate.MOST_NANOS);
+    }
+
+    @Test
+    void shouldCountAnUnusableBodyAsManyRequests() {
+        for (int i = 0; i < RequestRate.IN_A_ROW / RequestRate.UNUSABLE; i++) {
+            assertThat(rate.waitNanos("a", 1, 0)).isZero();
+            assertThat(rate.unusable("a", 0)).as("whether it sends too much").isEqualTo(i == 9);
+        }
+
+        assertThat(rate.waitNanos("a", 1, 0)).isPositive();
+        assertThat(rate.waitNanos("b", 1, 0)).as("another sender").isZero();
+    }
+
+    @Test
+    void shouldForgetASenderWhenItHasBeenSilent() {
+        useUp("a", 0);
+
+        rate.forgetSilent(INTERVAL_NANOS);
+        assertThat(rate).hasToString("1 senders, an interval of 100000000 ns");
+        rate.forgetSilent(RequestRate.IN_A_ROW * INTERVAL_NANOS);
+        assertThat(rate).hasToString("0 senders, an interval of 100000000 ns");
+    }
+
+    /** Answers with 204, and does not handle a request for {@code /unknown}. */
+    private static final class Responses extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            if (Request.getPathInContext(request).equals("/unknown")) {
+                return false;
+            }
+            response.setStatus(HttpStatus.NO_CONTENT_204);
+            callback.succeeded();
+            return true;
+        }
+    }
+
+    @Test
+    void shouldAnswerRequestsThatHaveWaited() throws Exception {
+        // For this clock, all requests come at the same moment.
+        AccessLimits limits = new AccessLimits(CONNECTIONS, 8, Duration.ofMinutes(1), 0, PER_SECOND);
+        Visitors visitors = new Visitors(limits, () -> 0);
+        Server server = new Server();
+        LocalConnector connector = new LocalConnector(server);
+        visitors.addTo(connector);
+        server.addConnector(connector);
+        server.setHandler(visitors.before(request -> false, new Responses()));
+        server.start();
+        try {
+            for (int i = 0; i < RequestRate.IN_A_ROW; i++) {
+                assertThat(connector.getResponse("GET / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
+            }
+            assertThat(visitors.refused()).isEmpty();
+
+            assertThat(connector.getResponse("GET / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
+            assertThat(connector.getResponse("GET /unknown HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 404 ");
+
+            assertThat(visitors.count(Reason.TOO_FAST)).isEqualTo(2);
+        } finally {
+            server.stop();
+        }
+    }
+}

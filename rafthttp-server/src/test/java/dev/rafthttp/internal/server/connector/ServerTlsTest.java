@@ -1,0 +1,225 @@
+package dev.rafthttp.internal.server.connector;
+
+import com.alipay.sofa.jraft.entity.Task;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsVersion;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManagerFactory;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What clients may agree on with a connector, and how long they may take. */
+class ServerTlsTest {
+    private static final String REQUEST = "GET / HTTP/1.1\r\nHost: any\r\n\r\n";
+    private static final String SUITE = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
+
+    private final Deadlines deadlines = new Deadlines();
+    private final Server jetty = new Server(new QueuedThreadPool(), deadlines, null);
+    private final TestCa ca = new TestCa("ca");
+    private final LogLines refused = LogLines.of(RefusedHandshakes.class);
+
+    @TempDir
+    private Path folder;
+
+    /** Keeps what shall happen at the end of a handshake's time, for the test to let happen. */
+    private static final class Deadlines extends ScheduledExecutorScheduler {
+        private final Queue<Runnable> kept = new ConcurrentLinkedQueue<>();
+
+        @Override
+        public Task schedule(Runnable task, long delay, TimeUnit unit) {
+            if (unit.toSeconds(delay) == HandshakeDeadline.LIMIT_SECONDS) {
+                kept.add(task);
+                return () -> false;
+            }
+            return super.schedule(task, delay, unit);
+        }
+    }
+
+    @AfterEach
+    void close() {
+        LifeCycle.stop(jetty);
+        refused.close();
+    }
+
+    private int listen(TlsProtocol protocol) throws Exception {
+        PeerTls files = ca.mutual(folder, "member", "127.0.0.1").speaking(protocol);
+        TlsReloader reloader = new TlsReloader(files, new VirtualScheduler(), Runnable::run);
+        jetty.setHandler(new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) {
+                response.setStatus(204);
+                callback.succeeded();
+                return true;
+            }
+        });
+        ServerConnector connector = new PeerConnectors(
+                        new HttpConfiguration(),
+                        Duration.ofMinutes(5),
+                        AccessLimits.OF_JVM,
+                        Optional.of(reloader),
+                        System::nanoTime)
+                .open(jetty, "127.0.0.1", 0);
+        jetty.addConnector(connector);
+        jetty.start();
+        return connector.getLocalPort();
+    }
+
+    private SSLSocket client(int port) throws IOException {
+        SSLSocket socket = (SSLSocket) TlsMaterial.load(ca.mutual(folder, "client", "127.0.0.1"))
+                .newContext()
+                .getSocketFactory()
+                .createSocket("127.0.0.1", port);
+        socket.setSoTimeout(30_000);
+        return socket;
+    }
+
+    private static String ask(Socket socket) throws IOException {
+        socket.getOutputStream().write(REQUEST.getBytes(StandardCharsets.US_ASCII));
+        BufferedReader in =
+                new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+        String status = String.valueOf(in.readLine());
+        for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
+            // The rest of the head.
+        }
+        return status;
+    }
+
+    private static boolean isHungUpOn(Socket socket) throws IOException {
+        socket.setSoTimeout(30_000);
+        try {
+            return socket.getInputStream().read() < 0;
+        } catch (SocketException reset) {
+            return true;
+        }
+    }
+
+    @Test
+    void shouldCloseAClientWhenItSaysNothingOrHalfAHello() throws Exception {
+        int port = listen(TlsProtocol.ANY);
+        try (SSLSocket whole = client(port);
+                Socket silent = new Socket("127.0.0.1", port);
+                Socket half = new Socket("127.0.0.1", port)) {
+            // The head of a record that holds a hello of 512 bytes, and its first byte.
+            half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
+            assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
+            await().until(() -> deadlines.kept.size() == 3);
+
+            deadlines.kept.forEach(Runnable::run);
+
+            assertThat(isHungUpOn(silent)).isTrue();
+            assertThat(isHungUpOn(half)).isTrue();
+            assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
+        }
+        assertThat(refused.warnings())
+                .first()
+                .asString()
+                .contains("it did not end the handshake in time (no whole handshake within 10 s)");
+    }
+
+    @Test
+    void shouldSpeakHttp1AndAgreeOnNothingByAlpnWhenAClientOffersHttp2() throws Exception {
+        try (SSLSocket client = client(listen(TlsProtocol.ANY))) {
+            SSLParameters parameters = client.getSSLParameters();
+            parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
+            client.setSSLParameters(parameters);
+
+            assertThat(ask(client)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(client.getApplicationProtocol()).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldRefuseAnOlderVersionWhenTheOldestIsSet() throws Exception {
+        int port = listen(new TlsProtocol(TlsVersion.TLS_1_3, TlsVersion.TLS_1_3, List.of()));
+        try (SSLSocket old = client(port);
+                SSLSocket current = client(port)) {
+            old.setEnabledProtocols(new String[] {"TLSv1.2"});
+
+            assertThatThrownBy(() -> ask(old)).isInstanceOf(IOException.class);
+            assertThat(ask(current)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(current.getSession().getProtocol()).isEqualTo("TLSv1.3");
+        }
+    }
+
+    @Test
+    void shouldAgreeOnASuiteOfTheListWhenTheNewestVersionIsTls12() throws Exception {
+        int port = listen(new TlsProtocol(TlsVersion.TLS_1_2, TlsVersion.TLS_1_2, List.of(SUITE)));
+        try (SSLSocket any = client(port);
+                SSLSocket other = client(port)) {
+            assertThat(ask(any)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(any.getSession().getProtocol()).isEqualTo("TLSv1.2");
+            assertThat(any.getSession().getCipherSuite()).isEqualTo(SUITE);
+
+            other.setEnabledCipherSuites(new String[] {"TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"});
+            assertThatThrownBy(() -> ask(other)).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void shouldStillSpeakTls13WhenOnlySuitesOfTls12AreListed() throws Exception {
+        try (SSLSocket client =
+                client(listen(new TlsProtocol(TlsVersion.TLS_1_2, TlsVersion.TLS_1_3, List.of(SUITE))))) {
+            assertThat(ask(client)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(client.getSession().getProtocol()).isEqualTo("TLSv1.3");
+        }
+    }
+
+    @Test
+    void shouldRefuseAClientWhenItShowsNoCertificate() throws Exception {
+        int port = listen(TlsProtocol.ANY);
+        KeyStore trusted = KeyStore.getInstance("JKS");
+        trusted.load(null, null);
+        trusted.setCertificateEntry("ca", ca.certificate());
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trusted);
+        SSLContext anonymous = SSLContext.getInstance("TLS");
+        anonymous.init(null, trust.getTrustManagers(), null);
+
+        try (Socket client = anonymous.getSocketFactory().createSocket("127.0.0.1", port)) {
+            assertThatThrownBy(() -> ask(client)).isInstanceOf(IOException.class);
+        }
+
+        await().untilAsserted(() -> assertThat(refused.warnings())
+                .singleElement()
+                .asString()
+                .contains("it presents no certificate of the trusted CA"));
+    }
+}
