@@ -1,7 +1,7 @@
 package dev.rafthttp;
 
-import dev.rafthttp.internal.config.TransportConfig;
 import com.sun.management.UnixOperatingSystemMXBean;
+import dev.rafthttp.internal.config.TransportConfig;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,13 +10,13 @@ import java.util.List;
 /**
  * What anybody who reaches a member's peer port may take of it at the same time. The constructor checks it as a whole.
  *
- * <p>Members and unauthenticated clients have separate room, docs/adr/0020. A connection is an unauthenticated client's until a peer has sent a request
+ * <p>Members and unauthenticated clients have separate limits, docs/adr/0020. A connection is an unauthenticated client's until a peer has sent a request
  * on it.
  *
  * @param connections of all members and unauthenticated clients together: 16 or more. Unauthenticated clients may have a quarter, and those of one
  *     address half of that
  * @param connectionsPerMember of one member, and so its streams and posts under way: 8 or more
- * @param headTime in which the head of a request must arrive, from its first byte on; for the first request, from the
+ * @param headerTimeout in which the headers of a request must arrive, from its first byte on; for the first request, from the
  *     connection's begin on
  * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE}; 0 for no minimum.
  *     Streams have no minimum
@@ -24,22 +24,26 @@ import java.util.List;
  *     the GET requests. 1,000 may come in a row, and further ones have to wait. 0 for no limit. The posts of members have no limit
  */
 public record AccessLimits(
-        int connections, int connectionsPerMember, Duration headTime, int bodyBytesPerSecond, int requestsPerSecond) {
+        int connections,
+        int connectionsPerMember,
+        Duration headerTimeout,
+        int bodyBytesPerSecond,
+        int requestsPerSecond) {
     /** How long a body may be slower. A connection that loses packets recovers within this time. */
     public static final Duration BODY_GRACE = Duration.ofSeconds(10);
 
     /** Two streams, etcd's four posts, a snapshot and a probe are eight for each member, and there are few dozens. */
-    private static final int USUAL_CONNECTIONS = 4096;
+    private static final int DEFAULT_CONNECTIONS = 4096;
 
     /** {@link TransportConfig#pipelineInFlight} is at most 64, and there are streams, a snapshot and a probe. */
-    private static final int USUAL_PER_MEMBER = 80;
+    private static final int DEFAULT_PER_MEMBER = 80;
 
-    private static final Duration USUAL_HEAD_TIME = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_HEADER_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final int USUAL_BODY_RATE = 1 << 10;
+    private static final int DEFAULT_BODY_RATE = 1 << 10;
 
     /** Ten times as many as the dials of a member that is refused. */
-    private static final int USUAL_REQUEST_RATE = 100;
+    private static final int DEFAULT_REQUEST_RATE = 100;
 
     /** Of {@link #connections}. */
     public static final int LEAST_CONNECTIONS = 16;
@@ -59,8 +63,8 @@ public record AccessLimits(
         if (connectionsPerMember < LEAST_PER_MEMBER) {
             errors.add("connections per member " + connectionsPerMember + ": expected at least " + LEAST_PER_MEMBER);
         }
-        if (headTime.isNegative() || headTime.isZero()) {
-            errors.add("header timeout " + headTime + ": expected more than 0");
+        if (headerTimeout.isNegative() || headerTimeout.isZero()) {
+            errors.add("header timeout " + headerTimeout + ": expected more than 0");
         }
         if (bodyBytesPerSecond < 0) {
             errors.add("body bytes per second " + bodyBytesPerSecond + ": expected at least 0");
@@ -76,11 +80,11 @@ public record AccessLimits(
     /** The defaults of a process that may open so many files, connections among them. */
     static AccessLimits of(long files) {
         return new AccessLimits(
-                (int) Math.max(LEAST_CONNECTIONS, Math.min(USUAL_CONNECTIONS, files / 2)),
-                USUAL_PER_MEMBER,
-                USUAL_HEAD_TIME,
-                USUAL_BODY_RATE,
-                USUAL_REQUEST_RATE);
+                (int) Math.max(LEAST_CONNECTIONS, Math.min(DEFAULT_CONNECTIONS, files / 2)),
+                DEFAULT_PER_MEMBER,
+                DEFAULT_HEADER_TIMEOUT,
+                DEFAULT_BODY_RATE,
+                DEFAULT_REQUEST_RATE);
     }
 
     /** A runtime image may lack the module that knows the limit. */
@@ -94,12 +98,12 @@ public record AccessLimits(
     }
 
     /** How many connections unauthenticated clients may have. */
-    public int strangers() {
+    public int unauthenticated() {
         return connections / 4;
     }
 
     /** How many connections unauthenticated clients may have from one address. */
-    public int strangersPerAddress() {
-        return strangers() / 2;
+    public int unauthenticatedPerAddress() {
+        return unauthenticated() / 2;
     }
 }

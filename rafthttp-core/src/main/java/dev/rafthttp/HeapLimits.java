@@ -16,7 +16,7 @@ public record HeapLimits(int messageBytes, int postBytes, int queueBytes, long r
     /** The limit of etcd for a message. */
     private static final int MOST_MESSAGE_BYTES = 512 * MIB;
 
-    /** The limit of etcd, since 3.6.14 and 3.7.1, for a message that comes with a database. */
+    /** The limit of etcd, since 3.6.14 and 3.7.1, for a message that comes with data. */
     private static final int MOST_POST_BYTES = 64 * MIB;
 
     private static final int MOST_QUEUE_BYTES = 64 * MIB;

@@ -1,7 +1,7 @@
 package dev.rafthttp;
 
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.ArrivingDatabase;
+import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -27,8 +27,8 @@ public interface MessageSender {
     }
 
     /**
-     * Sends a snapshot with its database, on a connection of its own; etcd's {@code SendSnapshot}. Does not block.
-     * Threads of the transport read the database, as fast as the peer takes it, into one buffer of 64 KiB.
+     * Sends a snapshot with its data, on a connection of its own; etcd's {@code SendSnapshot}. Does not block.
+     * Threads of the transport read the snapshot data, as fast as the peer takes it, into one buffer of 64 KiB.
      *
      * <p>The result is reported with {@link RaftCallback#reportSnapshot}, exactly once. A failure is also reported with
      * {@link RaftCallback#reportUnreachable}. The snapshot fails in these cases:
@@ -40,15 +40,15 @@ public interface MessageSender {
      * </ul>
      *
      * @param message a MsgSnap to the member in its {@code to} field
-     * @param database read by one thread at a time, and always closed. It may be closed while a read blocks; the read
-     *     should then end. The snapshot fails if the database cannot be read, or does not have {@code size} bytes. A
-     *     database that arrives over a network can be an {@link ArrivingDatabase}, for which no thread waits
-     * @param size the size of the database in bytes, or -1 if it is unknown
-     * @return completed when the peer has stored the database and its Raft has taken the message, or exceptionally with
-     *     a {@link RaftTransportException}. In both cases {@code database} has been closed. Completed on one of the
+     * @param data read by one thread at a time, and always closed. It may be closed while a read blocks; the read
+     *     should then end. The snapshot fails if the snapshot data cannot be read, or does not have {@code size} bytes. A
+     *     data that arrives over a network can be an {@link AsyncSnapshotData}, for which no thread waits
+     * @param size the size of the snapshot data in bytes, or -1 if it is unknown
+     * @return completed when the peer has stored the snapshot data and its Raft has taken the message, or exceptionally with
+     *     a {@link RaftTransportException}. In both cases {@code data} has been closed. Completed on one of the
      *     transport's threads
-     * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1. {@code database}
+     * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1. {@code data}
      *     is then not closed
      */
-    CompletionStage<Void> sendSnapshot(Message message, InputStream database, long size);
+    CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
 }

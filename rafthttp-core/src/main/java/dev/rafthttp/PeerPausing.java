@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-
 /**
  * Drops the messages to and from peers of a {@link RaftTransport}, without closing streams. For tests and maintenance.
  * Any thread.

@@ -41,7 +41,7 @@ public record PeerStatus(
     /**
      * The status of a lane, with counts of its messages. {@code sent} is the sum of {@code delivered}, {@code inDoubt},
      * the messages that are on the way now, and, on the pipeline, those that were
-     * {@linkplain DropReason#REFUSED refused}. Snapshots with databases are counted on the pipeline. On a stream of
+     * {@linkplain DropReason#REFUSED refused}. Snapshots with data are counted on the pipeline. On a stream of
      * {@link Dialect#ETCD} nothing is confirmed: its messages are only counted as sent, or as in doubt if writing them
      * failed.
      *
@@ -50,7 +50,7 @@ public record PeerStatus(
      * @param queuedBytes their encoded size, in bytes
      * @param underWay how many messages have left the queue, and are not confirmed yet; 0 once the stream is
      *     idle, because the peer never confirms what it drops. On a stream of
-     *     {@link Dialect#ETCD}, how many are not written yet. Snapshots with databases are not counted
+     *     {@link Dialect#ETCD}, how many are not written yet. Snapshots with data are not counted
      * @param sent how many messages were written to a stream or post, perhaps only in part. If no connection could be
      *     made for a post, its message is counted as {@link DropReason#UNREACHABLE} instead
      * @param delivered how many messages the peer has confirmed. It does not confirm a message that it drops after

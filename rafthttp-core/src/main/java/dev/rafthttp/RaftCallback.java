@@ -29,7 +29,7 @@ public interface RaftCallback {
      * Takes one message. Must not block. The messages of one stream come in order. Different streams, posts and peers
      * call at the same time.
      *
-     * <p>If Raft has taken the message, return {@link #TAKEN}. If Raft has no room now, return a stage, and complete it
+     * <p>If Raft has taken the message, return {@link #TAKEN}. If Raft applies backpressure, return a stage, and complete it
      * when Raft has taken the message. Until then only the stream that brought the message is not read, which holds the
      * sender back, or the {@code POST} that brought it is not answered. No thread waits, and the sender still sees that
      * this member is alive. MsgProp has a queue of its own per peer, so a proposal that waits for a leader does not

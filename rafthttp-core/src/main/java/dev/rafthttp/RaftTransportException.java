@@ -9,7 +9,7 @@ public abstract sealed class RaftTransportException extends RuntimeException
                 ClusterMismatchException,
                 IncompatibleVersionException,
                 FrameTooLargeException,
-                NoRoomException,
+                MemoryLimitException,
                 CorruptFrameException,
                 PeerUnreachableException {
 

@@ -8,6 +8,6 @@ import java.time.Instant;
  *
  * @param toldBy the peer
  * @param since the time of its report
- * @param reason the peer's URL and answer, for people
+ * @param reason the peer's URL and response, for people
  */
 public record RemovalStatus(MemberId toldBy, Instant since, String reason) {}

@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-
 /**
  * A peer says that this member has been removed from the cluster. This member must stop. The peer says so by 410 on a
  * stream, or by 403 with {@code cannot process message from removed member} on a post. The response must name this

@@ -2,20 +2,20 @@ package dev.rafthttp.spi;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.function.Supplier;
 
 /** Reports everything to two receivers. Any thread. */
-record BothMetrics(TransportMetrics first, TransportMetrics second) implements TransportMetrics {
+record BothMetrics(TransportListener first, TransportListener second) implements TransportListener {
     @Override
-    public PeerMetrics forPeer(MemberId id) {
+    public PeerListener forPeer(MemberId id) {
         return new OfPeer(first.forPeer(id), second.forPeer(id));
     }
 
     @Override
-    public PeerMetrics forUnknown(MemberId id) {
+    public PeerListener forUnknown(MemberId id) {
         return new OfPeer(first.forUnknown(id), second.forUnknown(id));
     }
 
@@ -25,7 +25,7 @@ record BothMetrics(TransportMetrics first, TransportMetrics second) implements T
         second.exchangeFailed();
     }
 
-    private record OfPeer(PeerMetrics first, PeerMetrics second) implements PeerMetrics {
+    private record OfPeer(PeerListener first, PeerListener second) implements PeerListener {
         @Override
         public void started(Supplier<PeerStatus> status) {
             first.started(status);

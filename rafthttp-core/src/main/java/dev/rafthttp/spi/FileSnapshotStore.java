@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Keeps each database in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
+ * Keeps each data in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
  *
- * <p>A database is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
+ * <p>snapshot data is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
  * is whole. A later one of the same term and index replaces it; whoever reads the earlier goes on reading that. Nothing is
  * removed but by {@link #delete}.
  *
@@ -36,7 +36,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** How much is written before the room is looked at again. */
+    /** How much is written before the free space is looked at again. */
     private static final long BETWEEN_LOOKS = 4 << 20;
 
     /** What stays free on the disk: a twentieth, or this. */
@@ -81,15 +81,15 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     @Override
-    public long save(long term, long index, InputStream database) throws IOException {
+    public long save(long term, long index, InputStream data) throws IOException {
         Path temporary = Files.createTempFile(folder, TEMPORARY_PREFIX, TEMPORARY_SUFFIX);
         try {
-            long bytes = write(temporary, database);
+            long bytes = write(temporary, data);
             SafeFiles.rename(temporary, path(term, index));
             return bytes;
         } catch (OutOfMemoryError e) {
             discard(temporary, e);
-            // Only this database is lost, and its sender is told so.
+            // Only this data is lost, and its sender is told so.
             throw new IOException("out of memory while storing snapshot data", e);
         } catch (IOException | RuntimeException | Error e) {
             discard(temporary, e);
@@ -97,14 +97,14 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    private long write(Path file, InputStream database) throws IOException {
+    private long write(Path file, InputStream data) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         long bytes = 0;
         long nextLook = 0;
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            for (int read = database.read(buffer); read >= 0; read = database.read(buffer)) {
+            for (int read = data.read(buffer); read >= 0; read = data.read(buffer)) {
                 if (bytes >= nextLook) {
-                    checkRoom();
+                    checkConnectionLimit();
                     nextLook = bytes + BETWEEN_LOOKS;
                 }
                 ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read);
@@ -117,8 +117,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         return bytes;
     }
 
-    /** Looks at the folder each time, because whoever reads a database may delete it without this store. */
-    private void checkRoom() throws IOException {
+    /** Looks at the folder each time, because whoever reads snapshot data may delete it without this store. */
+    private void checkConnectionLimit() throws IOException {
         FileStore disk = Files.getFileStore(folder);
         long keptFree = keptFree(disk);
         if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {
@@ -155,7 +155,7 @@ public final class FileSnapshotStore implements SnapshotStore {
                 try {
                     bytes += Files.size(file);
                 } catch (NoSuchFileException deletedMeanwhile) {
-                    // Takes no room.
+                    // Takes no space.
                 }
             }
         }
@@ -176,7 +176,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Removes a database.
+     * Removes snapshot data.
      *
      * @return whether there was one
      * @throws IOException if it cannot be removed
@@ -222,7 +222,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * The file of a database, whether or not there is one: {@code {term}-{index}.snap.db}, both as 16 hexadecimal digits, so
+     * The file of snapshot data, whether or not there is one: {@code {term}-{index}.snap.db}, both as 16 hexadecimal digits, so
      * that the names stand in order and lead nowhere else.
      */
     public Path path(long term, long index) {

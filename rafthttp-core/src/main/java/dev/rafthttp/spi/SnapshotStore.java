@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Stores the databases that come with snapshots; the role of etcd's {@code snap.Snapshotter}.
+ * Stores the snapshot data that come with snapshots; the role of etcd's {@code snap.Snapshotter}.
  *
  * <p>Several of the transport's threads call it at the same time, also for the same snapshot. Methods may block.
  *
@@ -13,22 +13,22 @@ import java.io.InputStream;
 public interface SnapshotStore {
 
     /**
-     * Reads a database to its end and stores it. When this method returns, the database is durable, and {@link #open}
+     * Reads snapshot data to its end and stores it. When this method returns, the snapshot data is durable, and {@link #open}
      * finds it. Until then, and if this method throws, {@link #open} finds what it found before.
      *
      * @param term the snapshot's term, unsigned
      * @param index the index of the last entry in it, unsigned
-     * @param database the bytes. Reading throws if they end too early. This method does not close it
+     * @param data the bytes. Reading throws if they end too early. This method does not close it
      * @return the number of bytes
      * @throws IOException if reading or storing fails
      */
-    long save(long term, long index, InputStream database) throws IOException;
+    long save(long term, long index, InputStream data) throws IOException;
 
     /**
-     * Opens a stored database.
+     * Opens a stored file.
      *
      * @return the bytes. The caller closes the stream
-     * @throws java.nio.file.NoSuchFileException if there is no database with that term and index
+     * @throws java.nio.file.NoSuchFileException if there is no data with that term and index
      * @throws IOException if it cannot be read
      */
     InputStream open(long term, long index) throws IOException;

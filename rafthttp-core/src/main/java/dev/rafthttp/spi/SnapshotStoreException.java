@@ -3,7 +3,7 @@ package dev.rafthttp.spi;
 import java.io.IOException;
 
 /**
- * The database of a snapshot was not stored completely. A {@code SnapshotReceiver} throws this exception so that the
+ * The snapshot data of a snapshot was not stored completely. A {@code SnapshotReceiver} throws this exception so that the
  * sender is told the right reason, in etcd's words, and not that Raft failed.
  */
 public final class SnapshotStoreException extends IOException {

@@ -15,13 +15,13 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the databases of snapshots, and then gives their messages to Raft.
+ * Stores the snapshot data of snapshots, and then gives their messages to Raft.
  *
  * <p>Later data of the same term and index replaces the earlier, which Raft may be about to read. Therefore, while the earlier
  * data arrives or is stored, only its sender may send the later, or the leader of a later term. Raft ignores snapshots of earlier
  * leaders, so the new leader must be able to replace them.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while a database is stored.
+ * <p>Any thread. Guarded by its own lock, which is not held while snapshot data is stored.
  */
 final class StoringReceiver implements SnapshotReceiver {
     /** Databases whose senders are remembered: more than arrive while Raft reads one of them. */
@@ -49,7 +49,7 @@ final class StoringReceiver implements SnapshotReceiver {
     }
 
     @Override
-    public CompletionStage<Void> receive(Message snapshot, InputStream database) throws Exception {
+    public CompletionStage<Void> receive(Message snapshot, InputStream data) throws Exception {
         SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
         Place place = new Place(metadata.getTerm(), metadata.getIndex());
         Sender sender = new Sender(snapshot.getFrom(), snapshot.getTerm());
@@ -61,7 +61,7 @@ final class StoringReceiver implements SnapshotReceiver {
         begin(claim);
         boolean isFirst;
         try {
-            store.save(place.term, place.index, checkedAtEnd(database, claim));
+            store.save(place.term, place.index, checkedAtEnd(data, claim));
             isFirst = stored(claim);
         } catch (IOException e) {
             throw new SnapshotStoreException(e);

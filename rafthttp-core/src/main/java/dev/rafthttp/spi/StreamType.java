@@ -1,6 +1,7 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.Lane;
+
 /**
  * What a stream carries; etcd's {@code streamType}. Each lane except {@link Lane#PIPELINE} has its own type of streams.
  */

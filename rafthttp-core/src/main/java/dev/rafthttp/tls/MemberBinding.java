@@ -1,7 +1,7 @@
 package dev.rafthttp.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.internal.util.UrlHost;
 import java.net.URI;
 import java.security.cert.X509Certificate;

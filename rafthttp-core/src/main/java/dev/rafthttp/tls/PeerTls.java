@@ -1,11 +1,7 @@
 package dev.rafthttp.tls;
 
-import dev.rafthttp.internal.tls.TlsMistake;
-import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.internal.tls.TlsFilesException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -38,7 +34,7 @@ public record PeerTls(
         Duration renewal) {
 
     /** Long enough that many members do not open all their streams at once, and short beside any certificate's life. */
-    public static final Duration USUAL_RENEWAL = Duration.ofMinutes(1);
+    public static final Duration DEFAULT_RENEWAL = Duration.ofMinutes(1);
 
     /**
      * Checks that the values fit together. The files are checked when the transport is built.
@@ -72,7 +68,7 @@ public record PeerTls(
                 Optional.empty(),
                 MemberBinding.BY_HOST,
                 TlsProtocol.ANY,
-                USUAL_RENEWAL);
+                DEFAULT_RENEWAL);
     }
 
     /**
@@ -89,7 +85,7 @@ public record PeerTls(
                 Optional.empty(),
                 MemberBinding.BY_HOST,
                 TlsProtocol.ANY,
-                USUAL_RENEWAL);
+                DEFAULT_RENEWAL);
     }
 
     /**
@@ -137,7 +133,7 @@ public record PeerTls(
     }
 
     /**
-     * A copy with another time within which streams get new certificates. Default {@link #USUAL_RENEWAL}.
+     * A copy with another time within which streams get new certificates. Default {@link #DEFAULT_RENEWAL}.
      *
      * @throws IllegalArgumentException if it is not positive
      */

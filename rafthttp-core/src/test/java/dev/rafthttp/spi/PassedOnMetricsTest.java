@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.peer.GuardedMetrics;
 import dev.rafthttp.raftpb.MessageType;
 import java.lang.reflect.InvocationHandler;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Metrics that wrap others pass on every event. All methods of {@link PeerMetrics} have an empty body in the interface, so
+ * Metrics that wrap others pass on every event. All methods of {@link PeerListener} have an empty body in the interface, so
  * the compiler says nothing if a wrapper lacks one.
  */
 class PassedOnMetricsTest {
@@ -51,20 +51,20 @@ class PassedOnMetricsTest {
     private final List<String> told = new ArrayList<>();
 
     static Stream<Method> events() {
-        return Stream.of(PeerMetrics.class.getMethods()).filter(method -> !Modifier.isStatic(method.getModifiers()));
+        return Stream.of(PeerListener.class.getMethods()).filter(method -> !Modifier.isStatic(method.getModifiers()));
     }
 
     private static String call(String receiver, Method event, Object[] arguments) {
         return receiver + "." + event.getName() + Arrays.toString(arguments);
     }
 
-    private TransportMetrics recording(String name) {
+    private TransportListener recording(String name) {
         InvocationHandler handler = (proxy, event, arguments) -> {
             told.add(call(name, event, arguments == null ? new Object[0] : arguments));
             return null;
         };
-        Class<?>[] type = {PeerMetrics.class};
-        return id -> (PeerMetrics) Proxy.newProxyInstance(PeerMetrics.class.getClassLoader(), type, handler);
+        Class<?>[] type = {PeerListener.class};
+        return id -> (PeerListener) Proxy.newProxyInstance(PeerListener.class.getClassLoader(), type, handler);
     }
 
     private static Object[] arguments(Method event) {
@@ -74,7 +74,7 @@ class PassedOnMetricsTest {
     @ParameterizedTest
     @MethodSource("events")
     void shouldTellBothWhenMetricsAreCombined(Method event) throws ReflectiveOperationException {
-        TransportMetrics both = recording("first").and(recording("second"));
+        TransportListener both = recording("first").and(recording("second"));
 
         event.invoke(both.forPeer(PEER), arguments(event));
         event.invoke(both.forUnknown(PEER), arguments(event));
@@ -87,10 +87,10 @@ class PassedOnMetricsTest {
     @Test
     void shouldTellBothOfAFailedExchange() {
         AtomicInteger failed = new AtomicInteger();
-        TransportMetrics counting = new TransportMetrics() {
+        TransportListener counting = new TransportListener() {
             @Override
-            public PeerMetrics forPeer(MemberId id) {
-                return PeerMetrics.NONE;
+            public PeerListener forPeer(MemberId id) {
+                return PeerListener.NONE;
             }
 
             @Override
@@ -107,7 +107,7 @@ class PassedOnMetricsTest {
     @ParameterizedTest
     @MethodSource("events")
     void shouldTellTheMetricsWhenTheyAreGuarded(Method event) throws ReflectiveOperationException {
-        TransportMetrics guarded = GuardedMetrics.of(recording("metrics"), new VirtualScheduler());
+        TransportListener guarded = GuardedMetrics.of(recording("metrics"), new VirtualScheduler());
 
         event.invoke(guarded.forPeer(PEER), arguments(event));
 

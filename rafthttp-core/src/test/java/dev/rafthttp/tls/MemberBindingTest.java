@@ -3,8 +3,8 @@ package dev.rafthttp.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestCa;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.util.List;

@@ -2,17 +2,17 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.spi.TransportMetrics;
-import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStore;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ public final class JettyRaftTransport extends PeerManager {
         private final TransportConfig config;
         private final RaftCallback callback;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
-        private TransportMetrics metrics = TransportMetrics.NONE;
+        private TransportListener metrics = TransportListener.NONE;
         private StreamCoupler coupler = StreamCoupler.NONE;
         private MemoryBudget received = new MemoryBudget(HeapLimits.OF_JVM.receiveBytes());
         private SnapshotReceiver snapshotReceiver = SnapshotReceiver.NONE;
@@ -89,8 +89,8 @@ public final class JettyRaftTransport extends PeerManager {
             return this;
         }
 
-        /** Receives the transport's counts. Default {@link TransportMetrics#NONE}. */
-        public Builder metrics(TransportMetrics metrics) {
+        /** Receives the transport's counts. Default {@link TransportListener#NONE}. */
+        public Builder metrics(TransportListener metrics) {
             this.metrics = metrics;
             return this;
         }
@@ -119,12 +119,12 @@ public final class JettyRaftTransport extends PeerManager {
             return received(new MemoryBudget(bytes));
         }
 
-        /** Keeps the databases of received snapshots in a store, and gives their messages to Raft. */
+        /** Keeps the snapshot data of received snapshots in a store, and gives their messages to Raft. */
         public Builder snapshots(SnapshotStore store) {
             return snapshotReceiver(SnapshotReceiver.storing(store, callback));
         }
 
-        /** Takes the snapshots that come with a database. Default {@link SnapshotReceiver#NONE}. */
+        /** Takes the snapshots that come with data. Default {@link SnapshotReceiver#NONE}. */
         public Builder snapshotReceiver(SnapshotReceiver receiver) {
             this.snapshotReceiver = receiver;
             return this;

@@ -1,12 +1,12 @@
 package dev.rafthttp.examples;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.transport.JettyRaftTransport;

@@ -2,11 +2,11 @@ package dev.rafthttp.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.testkit.Checkout;

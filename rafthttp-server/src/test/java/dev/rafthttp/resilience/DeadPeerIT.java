@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

@@ -3,8 +3,8 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.Lane;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;

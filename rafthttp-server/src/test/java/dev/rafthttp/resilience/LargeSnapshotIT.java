@@ -2,14 +2,14 @@ package dev.rafthttp.resilience;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.transport.JettyRaftTransport;

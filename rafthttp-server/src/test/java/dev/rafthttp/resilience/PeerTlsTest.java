@@ -4,25 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
@@ -244,7 +244,7 @@ class PeerTlsTest {
                         Optional.empty(),
                         MemberBinding.BY_HOST,
                         TlsProtocol.ANY,
-                        PeerTls.USUAL_RENEWAL));
+                        PeerTls.DEFAULT_RENEWAL));
         PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
         TestMember two =
                 member(2, PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("one-ca.pem")));

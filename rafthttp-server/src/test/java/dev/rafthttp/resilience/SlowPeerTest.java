@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,19 +1,19 @@
 package dev.rafthttp.resilience;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -142,10 +142,10 @@ final class TestMember implements RaftCallback, AutoCloseable {
         transport.close();
     }
 
-    private final class LaneMetrics implements TransportMetrics {
+    private final class LaneMetrics implements TransportListener {
         @Override
-        public PeerMetrics forPeer(MemberId peer) {
-            return new PeerMetrics() {
+        public PeerListener forPeer(MemberId peer) {
+            return new PeerListener() {
                 @Override
                 public void received(Lane lane, MessageType type, int messages, long bytes) {
                     if (lane == Lane.PIPELINE) {

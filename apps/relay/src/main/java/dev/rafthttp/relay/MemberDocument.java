@@ -2,9 +2,9 @@ package dev.rafthttp.relay;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.state.ChangesFile;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;

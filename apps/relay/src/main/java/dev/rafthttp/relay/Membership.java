@@ -1,12 +1,12 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;

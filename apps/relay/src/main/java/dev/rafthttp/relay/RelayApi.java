@@ -1,7 +1,7 @@
 package dev.rafthttp.relay;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.Health;
@@ -11,7 +11,7 @@ import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import java.util.List;

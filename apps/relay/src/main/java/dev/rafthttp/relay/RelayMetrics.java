@@ -1,7 +1,7 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.RelayMember;

@@ -1,9 +1,9 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;

@@ -4,12 +4,12 @@ import static dev.rafthttp.relay.fixture.Relays.snapshotHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.traffic.DirectionCounts;
-import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;

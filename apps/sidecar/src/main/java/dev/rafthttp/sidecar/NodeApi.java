@@ -1,6 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.BodyType;
@@ -13,6 +12,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;

@@ -1,16 +1,16 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -90,11 +90,11 @@ public final class NodeCallback implements RaftCallback {
     }
 
     /** The metrics through which the transport reports which peers are active, and that an error has ended an exchange. */
-    public TransportMetrics metrics() {
-        return new TransportMetrics() {
+    public TransportListener metrics() {
+        return new TransportListener() {
             @Override
-            public PeerMetrics forPeer(MemberId peer) {
-                return new PeerMetrics() {
+            public PeerListener forPeer(MemberId peer) {
+                return new PeerListener() {
                     @Override
                     public void active(boolean active) {
                         events.active(peer, active);

@@ -1,6 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.Service;
@@ -17,6 +16,7 @@ import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;

@@ -1,16 +1,16 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TrustedCa;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.URI;

@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.tls.TrustedCa;
+import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

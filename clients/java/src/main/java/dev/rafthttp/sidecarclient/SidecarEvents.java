@@ -2,10 +2,10 @@ package dev.rafthttp.sidecarclient;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.internal.tls.TrustedCa;
+import dev.rafthttp.internal.util.UrlHost;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

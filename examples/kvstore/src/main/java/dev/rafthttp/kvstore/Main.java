@@ -2,14 +2,14 @@ package dev.rafthttp.kvstore;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Shutdown;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.demo.DemoCommand;
 import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.node.NodeCommand;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.PrintStream;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class Main {
     }
 
     private static RaftTransport overHttp(
-            TransportConfig config, RaftCallback callback, TransportMetrics metrics, int port) {
+            TransportConfig config, RaftCallback callback, TransportListener metrics, int port) {
         return JettyRaftTransport.builder(config, callback)
                 .metrics(metrics)
                 .listen("127.0.0.1", port)

@@ -2,13 +2,13 @@ package dev.rafthttp.kvstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.kvstore.kv.MemoryNetwork;
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.store.FolderLock;
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.kv.MemoryNetwork;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
-import dev.rafthttp.internal.store.FolderLock;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;

@@ -1,10 +1,10 @@
 package dev.rafthttp.junit;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;

@@ -2,14 +2,14 @@ package dev.rafthttp.junit;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.config.LoopbackUrls;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.proxy.RelayMember;

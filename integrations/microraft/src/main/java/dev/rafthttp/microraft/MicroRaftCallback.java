@@ -1,9 +1,9 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import io.microraft.RaftNode;

@@ -1,7 +1,7 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.message.AppendEntriesFailureResponse;

@@ -3,8 +3,8 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Message;

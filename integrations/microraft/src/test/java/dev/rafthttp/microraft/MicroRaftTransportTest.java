@@ -3,8 +3,8 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Message;

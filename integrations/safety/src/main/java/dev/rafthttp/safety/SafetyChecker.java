@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SafetyChecker {
     /** How many of the newest entries are compared, if nothing else is said. They take 16 MB. */
-    public static final int USUAL_ENTRIES = 1_000_000;
+    public static final int DEFAULT_ENTRIES = 1_000_000;
 
     /** More than any connection between members is silent for before it is closed. */
     static final long LATENESS_MILLIS = 10_000;

@@ -17,7 +17,7 @@ class ModelHistoryIT {
 
     private static List<SafetyViolation> check(long seed, Mutation mutation, long messages) {
         List<SafetyViolation> violations = new ArrayList<>();
-        SafetyChecker checker = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, true, violations::add);
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, true, violations::add);
         new RaftModel(seed, mutation, checker::saw).run(messages);
         assertThat(checker.report().messages()).isPositive();
         if (mutation == Mutation.NONE) {

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.peer.Acknowledgement;
+import dev.rafthttp.internal.protocol.Protocol;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 

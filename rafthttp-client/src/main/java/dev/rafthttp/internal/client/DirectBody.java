@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.peer.StreamSink;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Objects;

@@ -1,10 +1,9 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.chaos.Outcome;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Poster;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -50,13 +49,14 @@ final class HttpPoster implements Poster {
                 // At this event Jetty has a connection, and writes next.
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->
-                        RefusedAnswer.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
+                        ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
                 .body(new BytesRequestContent(Protocol.PROTOBUF, message.toByteArray()))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {
                         Response response = result.getResponse();
-                        boolean taken = RefusedAnswer.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
+                        boolean taken =
+                                ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
                         // If a peer refuses before it has read the whole body, the request fails, but the refusal
                         // counts.
                         if (result.getResponseFailure() != null || taken && result.isFailed()) {
@@ -64,7 +64,7 @@ final class HttpPoster implements Poster {
                         } else if (taken) {
                             outcome.delivered();
                         } else {
-                            outcome.refused(RefusedAnswer.ofPost(
+                            outcome.refused(ResponseErrors.ofPost(
                                     headers.cluster(),
                                     peer,
                                     base,

@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.client;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -28,7 +28,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@code POST /raft/snapshot}, from the request's head to the response.
+ * One {@code POST /raft/snapshot}, from the request's headers to the response.
  *
  * <p>Jetty's threads call it. It ends exactly once, together with the exchange. A thread that ends the exchange early
  * first writes the cause to {@link #endCause}.
@@ -43,7 +43,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
     private final Consumer<OutboundSnapshot> ended;
     private final AbortableRequest request;
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
-    private final DatabasePump pump;
+    private final SnapshotDataPump pump;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private final AtomicReference<@Nullable RaftTransportException> endCause = new AtomicReference<>();
 
@@ -55,7 +55,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
             ClusterId cluster,
             MemberId peer,
             Message message,
-            InputStream database,
+            InputStream data,
             long size,
             SnapshotDelivery delivery,
             Executor executor,
@@ -67,11 +67,12 @@ final class OutboundSnapshot extends BufferingResponseListener {
         this.message = message;
         this.delivery = delivery;
         this.ended = ended;
-        // WIRE: chunked even where the size is known, as etcd's is. So a database of another size never looks complete.
+        // WIRE: chunked even where the size is known, as etcd's is. So snapshot data of another size never looks
+        // complete.
         this.request = new AbortableRequest(
                 request.onRequestBegin(begun -> delivery.begun()).body(body));
-        this.pump = new DatabasePump(
-                database,
+        this.pump = new SnapshotDataPump(
+                data,
                 size,
                 body,
                 delivery,
@@ -83,7 +84,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
     /**
      * Begins to send.
      *
-     * @return completed with the outcome, after the database was closed
+     * @return completed with the outcome, after the snapshot data was closed
      */
     CompletionStage<Void> send() {
         request.send(this);
@@ -118,7 +119,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
 
     @Override
     public void onHeaders(Response response) {
-        RefusedAnswer.closeUnlessSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
+        ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
         super.onHeaders(response);
     }
 
@@ -147,11 +148,11 @@ final class OutboundSnapshot extends BufferingResponseListener {
         }
     }
 
-    /** Whether at least the head of a response has arrived, and it is not a success. */
+    /** Whether at least the headers of a response have arrived, and it is not a success. */
     private boolean isRefusal(@Nullable Response response) {
         return response != null
                 && response.getStatus() >= HttpStatus.OK_200
-                && !RefusedAnswer.isSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
+                && !ResponseErrors.isSuccess(cluster, response, HttpStatus.NO_CONTENT_204);
     }
 
     private @Nullable RaftTransportException failureOf(Result result) {
@@ -172,7 +173,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
     }
 
     private RaftTransportException refusalOf(Response response) {
-        return RefusedAnswer.ofPost(
+        return ResponseErrors.ofPost(
                 cluster, peer, delivery.url(), response, getContentAsString(StandardCharsets.UTF_8));
     }
 

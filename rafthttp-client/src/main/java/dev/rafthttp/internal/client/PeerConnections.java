@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

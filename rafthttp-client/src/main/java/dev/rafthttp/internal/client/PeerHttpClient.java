@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.time.Duration;

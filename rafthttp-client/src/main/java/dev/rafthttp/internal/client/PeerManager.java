@@ -1,33 +1,33 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.PeerUrls;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.util.CloseDeadline;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.internal.util.CloseDeadline;
-import dev.rafthttp.internal.util.FewThreads;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -94,7 +94,7 @@ public class PeerManager implements RaftTransport {
      * @throws UncheckedIOException if the files of peer TLS cannot be used
      */
     public PeerManager(TransportConfig config, RaftCallback callback) {
-        this(config, callback, TransportMetrics.NONE);
+        this(config, callback, TransportListener.NONE);
     }
 
     /**
@@ -102,7 +102,7 @@ public class PeerManager implements RaftTransport {
      *
      * @throws UncheckedIOException if the files of peer TLS cannot be used
      */
-    public PeerManager(TransportConfig config, RaftCallback callback, TransportMetrics metrics) {
+    public PeerManager(TransportConfig config, RaftCallback callback, TransportListener metrics) {
         this(
                 new TransportRuntime(
                         config,
@@ -129,7 +129,7 @@ public class PeerManager implements RaftTransport {
         environment = runtime.environment();
         config = environment.config();
         http = new PeerHttpClient(config, runtime.threads(), runtime.tls());
-        redials = new FewThreads(environment.executor(), REDIAL_THREADS);
+        redials = new LimitedExecutor(environment.executor(), REDIAL_THREADS);
         headers = new RequestHeaders(environment, instance);
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
         streams = new PeerStreams(environment, this);
@@ -192,28 +192,28 @@ public class PeerManager implements RaftTransport {
     }
 
     /** Sends a message, or lets it wait for room in its queue; the stage says when it was queued or dropped. */
-    CompletionStage<Void> sendWhenRoom(Message message) {
+    CompletionStage<Void> sendWithBackpressure(Message message) {
         PeerConnections to = peers.find(message.getTo());
         if (to != null) {
-            return to.peer().sendWhenRoom(message);
+            return to.peer().sendWithBackpressure(message);
         }
         droppedForUnknown(message);
         return RaftCallback.TAKEN;
     }
 
     @Override
-    public CompletionStage<Void> sendSnapshot(Message message, InputStream database, long size) {
+    public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
         if (message.getType() != MessageType.MsgSnap || size < -1) {
             throw new IllegalArgumentException("a snapshot is a MsgSnap with 0 or more bytes of data, or -1 if"
                     + " unknown, not a " + message.getType() + " with " + size);
         }
         PeerConnections peer = peers.find(message.getTo());
         if (peer != null) {
-            return peer.snapshots().send(message, database, size);
+            return peer.snapshots().send(message, data, size);
         }
         droppedForUnknown(message);
         return SnapshotSender.unsent(
-                database, new PeerUnreachableException("member " + new MemberId(message.getTo()) + " is not a peer"));
+                data, new PeerUnreachableException("member " + new MemberId(message.getTo()) + " is not a peer"));
     }
 
     /** Counts and reports a message to a member that is not a peer. */
@@ -412,7 +412,7 @@ public class PeerManager implements RaftTransport {
         Map<String, Executor> threads = new LinkedHashMap<>();
         threads.put("scheduler", task -> environment.scheduler().schedule(task, 0));
         threads.put("thread pool", environment.executor());
-        threads.put("drainers", task -> environment.drainers().execute(StreamType.MESSAGE, task));
+        threads.put("writeScheduler", task -> environment.writeScheduler().execute(StreamType.MESSAGE, task));
         threads.putAll(Selectors.of("client", http.jetty()));
         return threads;
     }

@@ -1,14 +1,14 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.util.Handover;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.internal.util.Handover;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -28,8 +28,8 @@ final class PeerStreams implements StreamControl {
     }
 
     @Override
-    public CompletionStage<Void> sendWhenRoom(Message message) {
-        return peers.sendWhenRoom(message);
+    public CompletionStage<Void> sendWithBackpressure(Message message) {
+        return peers.sendWithBackpressure(message);
     }
 
     @Override

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;

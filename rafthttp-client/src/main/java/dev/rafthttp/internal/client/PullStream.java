@@ -1,23 +1,23 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.internal.peer.InboundStream;
-import dev.rafthttp.internal.peer.StreamReceiver;
-import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
@@ -53,7 +53,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     private final URI url;
     private final Listener listener;
     private final CompletionStage<Void> turn;
-    private final AnswerText refusal = new AnswerText();
+    private final ResponseText refusal = new ResponseText();
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
     private final AbortableRequest request;
@@ -125,8 +125,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             return;
         }
         ClusterId cluster = environment.config().clusterId();
-        if (!RefusedAnswer.isSuccess(cluster, response, HttpStatus.OK_200)) {
-            close(RefusedAnswer.ofStream(cluster, peer.id(), url, response, ""));
+        if (!ResponseErrors.isSuccess(cluster, response, HttpStatus.OK_200)) {
+            close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
         try {
@@ -284,7 +284,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                     url,
                     cause instanceof RaftTransportException ours
                             ? ours
-                            : RefusedAnswer.ofStream(
+                            : ResponseErrors.ofStream(
                                     environment.config().clusterId(), peer.id(), url, result, refusal));
             return;
         }

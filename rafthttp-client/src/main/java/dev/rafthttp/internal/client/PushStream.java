@@ -1,15 +1,15 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,7 +40,7 @@ final class PushStream implements DialledStream {
     private final StreamType type;
     private final URI url;
     private final Listener listener;
-    private final AnswerText refusal = new AnswerText();
+    private final ResponseText refusal = new ResponseText();
     private final DirectBody body;
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -84,7 +84,7 @@ final class PushStream implements DialledStream {
                         refusal.add(content);
                     }
                 })
-                .onResponseSuccess(this::answerEnded));
+                .onResponseSuccess(this::responseEnded));
     }
 
     @Override
@@ -106,13 +106,13 @@ final class PushStream implements DialledStream {
     }
 
     private void answered(Response response) {
-        RefusedAnswer.closeUnlessSuccess(environment.config().clusterId(), response, HttpStatus.OK_200);
+        ResponseErrors.closeUnlessSuccess(environment.config().clusterId(), response, HttpStatus.OK_200);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
         }
         ClusterId cluster = environment.config().clusterId();
-        if (!RefusedAnswer.isSuccess(cluster, response, HttpStatus.OK_200)) {
-            close(RefusedAnswer.ofStream(cluster, peer.id(), url, response, ""));
+        if (!ResponseErrors.isSuccess(cluster, response, HttpStatus.OK_200)) {
+            close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
         noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
@@ -142,17 +142,17 @@ final class PushStream implements DialledStream {
      * The peer ended its response: a refusal is complete, or the peer ends the stream, perhaps because we have finished
      * it.
      */
-    private void answerEnded(Response response) {
+    private void responseEnded(Response response) {
         if (response.getStatus() == HttpStatus.OK_200) {
             OutboundStream stream = attached;
-            if (stream == null || !stream.answerEnded()) {
+            if (stream == null || !stream.responseEnded()) {
                 close(new PeerUnreachableException("peer " + peer.id() + " ended the stream"));
             }
             return;
         }
         // If the peer has answered 100 Continue before, the exchange waits for the rest of our
         // body, which does not come.
-        close(RefusedAnswer.ofStream(environment.config().clusterId(), peer.id(), url, response, refusal.toString()));
+        close(ResponseErrors.ofStream(environment.config().clusterId(), peer.id(), url, response, refusal.toString()));
     }
 
     private void ended(Result result) {
@@ -174,7 +174,7 @@ final class PushStream implements DialledStream {
                 url,
                 closeCause.get() instanceof RaftTransportException ours
                         ? ours
-                        : RefusedAnswer.ofStream(environment.config().clusterId(), peer.id(), url, result, refusal));
+                        : ResponseErrors.ofStream(environment.config().clusterId(), peer.id(), url, result, refusal));
     }
 
     /**

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
 import java.net.URI;
 import java.util.UUID;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.spi.StreamType;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Set;
@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends snapshots with their databases to one peer; etcd's {@code snapshotSender}. {@link #close} ends those under way.
+ * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. {@link #close} ends those under way.
  * Any thread.
  */
 final class SnapshotSender {
@@ -42,18 +42,18 @@ final class SnapshotSender {
     }
 
     /** Does what {@code MessageSender.sendSnapshot} says. */
-    CompletionStage<Void> send(Message message, InputStream database, long size) {
+    CompletionStage<Void> send(Message message, InputStream data, long size) {
         SnapshotDelivery delivery;
         try {
             delivery = peer.sendingSnapshot(message, underWay.size());
         } catch (RaftTransportException e) {
-            return unsent(database, e);
+            return unsent(data, e);
         }
         if (!http.isRunning()) {
             PeerUnreachableException cause = new PeerUnreachableException("no snapshot is sent to peer " + peer.id()
                     + " before the transport is started, or after it is closed");
             delivery.failed(cause);
-            return unsent(database, cause);
+            return unsent(data, cause);
         }
         OutboundSnapshot snapshot;
         try {
@@ -61,7 +61,7 @@ final class SnapshotSender {
                     headers.cluster(),
                     peer.id(),
                     message,
-                    database,
+                    data,
                     size,
                     delivery,
                     environment.executor(),
@@ -72,7 +72,7 @@ final class SnapshotSender {
             PeerUnreachableException cause =
                     new PeerUnreachableException("the snapshot to peer " + peer.id() + " cannot be sent: " + e, e);
             delivery.failed(cause);
-            return unsent(database, cause);
+            return unsent(data, cause);
         }
         underWay.add(snapshot);
         CompletionStage<Void> outcome = snapshot.send();
@@ -94,10 +94,10 @@ final class SnapshotSender {
                 .idleTimeout(environment.config().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Closes the database of a snapshot that is not sent. */
-    static CompletionStage<Void> unsent(InputStream database, RaftTransportException cause) {
+    /** Closes the snapshot data of a snapshot that is not sent. */
+    static CompletionStage<Void> unsent(InputStream data, RaftTransportException cause) {
         try {
-            database.close();
+            data.close();
         } catch (IOException e) {
             LOG.debug("the data of a snapshot that is not sent was not closed cleanly", e);
         }

@@ -1,25 +1,25 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.client.connector.ClientTls;
-import dev.rafthttp.internal.client.connector.PeerAddresses;
-import dev.rafthttp.spi.relay.RefusingAnswer;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Handover;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashSet;
@@ -304,7 +304,7 @@ final class StreamDialer implements DialledStream.Listener {
         }
         renewing.set(false);
         misdirected = cause instanceof ClusterMismatchException
-                || (cause.getCause() instanceof RefusingAnswer response
+                || (cause.getCause() instanceof RefusalResponse response
                         && !Refusal.isFromMember(headers.cluster(), response::header));
         long took = environment.scheduler().nanoTime() - dialledAtNanos;
         patience = took < environment.config().dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
@@ -433,7 +433,7 @@ final class StreamDialer implements DialledStream.Listener {
 
     private void finishIfAccepted(PushStream present) {
         URI url = peer.urls().pick();
-        AnswerText refusal = new AnswerText();
+        ResponseText refusal = new ResponseText();
         http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
@@ -445,7 +445,7 @@ final class StreamDialer implements DialledStream.Listener {
                         successor.set(() -> idle(0));
                         present.finish();
                     } else {
-                        notRenewed(RefusedAnswer.ofStream(headers.cluster(), peer.id(), url, result, refusal));
+                        notRenewed(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, refusal));
                     }
                 });
     }

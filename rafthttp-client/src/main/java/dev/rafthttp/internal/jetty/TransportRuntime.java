@@ -2,16 +2,16 @@ package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovalStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.tls.TlsFilesException;
+import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.SystemScheduler;
-import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsFilesException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.Random;
@@ -61,7 +61,7 @@ public final class TransportRuntime implements AutoCloseable {
     public TransportRuntime(
             TransportConfig config,
             RaftCallback callback,
-            TransportMetrics metrics,
+            TransportListener metrics,
             StreamCoupler coupler,
             MemoryBudget received) {
         JettyVersion.check(Jetty.VERSION);

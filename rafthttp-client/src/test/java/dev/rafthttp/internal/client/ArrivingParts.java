@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.spi.ArrivingDatabase;
+import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** A database whose parts arrive when a test says so. A read before that fails, as a thread would have to wait. */
-final class ArrivingParts extends ArrivingDatabase {
+final class ArrivingParts extends AsyncSnapshotData {
     // Guarded by this.
     private final Queue<byte[]> parts = new ArrayDeque<>();
     private @Nullable Runnable arrived;

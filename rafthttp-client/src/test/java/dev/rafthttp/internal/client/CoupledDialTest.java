@@ -10,17 +10,17 @@ import static dev.rafthttp.internal.client.Transports.pullConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.Lane;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -38,7 +38,7 @@ class CoupledDialTest {
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
-            new TransportRuntime(pullConfig().build(), raft, TransportMetrics.NONE, coupler, MemoryBudget.unlimited());
+            new TransportRuntime(pullConfig().build(), raft, TransportListener.NONE, coupler, MemoryBudget.unlimited());
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledDialTest() throws IOException {

@@ -16,11 +16,11 @@ import static dev.rafthttp.internal.client.Transports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.Dialect;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -4,12 +4,12 @@ import static dev.rafthttp.internal.client.Transports.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +24,7 @@ class ManyPeersTest {
 
     private final RecordingCallback raft = new RecordingCallback();
     private final TransportRuntime runtime = new TransportRuntime(
-            config().build(), raft, TransportMetrics.NONE, StreamCoupler.NONE, MemoryBudget.unlimited());
+            config().build(), raft, TransportListener.NONE, StreamCoupler.NONE, MemoryBudget.unlimited());
     private final QueuedThreadPool pool = runtime.threads();
     private final PeerManager manager = new PeerManager(runtime);
 

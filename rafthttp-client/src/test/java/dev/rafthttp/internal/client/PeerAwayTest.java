@@ -3,12 +3,12 @@ package dev.rafthttp.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.fixture.Surroundings;
-import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
@@ -23,8 +23,8 @@ class PeerAwayTest {
     private static final Duration STEP = Duration.ofSeconds(10);
 
     private final URI url = FreeUrls.next();
-    private final Surroundings surroundings = new Surroundings();
-    private final PeerEnvironment environment = surroundings.environment(builder -> builder.redial(STEP, STEP, STEP));
+    private final PeerFixture fixture = new PeerFixture();
+    private final PeerEnvironment environment = fixture.environment(builder -> builder.redial(STEP, STEP, STEP));
 
     private static boolean isDialling(PeerConnections peer) {
         return List.of(StreamType.values()).stream()
@@ -49,15 +49,15 @@ class PeerAwayTest {
             for (long second = 0; second < 3_600; second += STEP.toSeconds()) {
                 peer.peer().send(TestMessages.heartbeat(second));
                 peer.peer().send(TestMessages.app(second));
-                surroundings.scheduler.advance(STEP);
-                surroundings.executor.runAll();
+                fixture.scheduler.advance(STEP);
+                fixture.executor.runAll();
                 await().pollDelay(Duration.ZERO)
                         .pollInterval(Duration.ofMillis(1))
                         .until(() -> !isDialling(peer));
             }
             peer.close();
 
-            assertThat(surroundings.metrics.count("unreachable")).isGreaterThan(100);
+            assertThat(fixture.metrics.count("unreachable")).isGreaterThan(100);
             assertThat(log.texts())
                     // On a busy machine, virtual time may also end dials.
                     .hasSizeBetween(4, 6)

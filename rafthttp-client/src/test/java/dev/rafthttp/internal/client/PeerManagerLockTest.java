@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,7 +25,7 @@ class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
-    private final PeerManager manager = new PeerManager(config().build(), new Reports(), id -> new PeerMetrics() {
+    private final PeerManager manager = new PeerManager(config().build(), new Reports(), id -> new PeerListener() {
         @Override
         public void dropped(Lane lane, MessageType type, DropReason reason) {
             outcomes.add(addOnAnotherThread());

@@ -14,17 +14,17 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -49,7 +49,7 @@ class PeerManagerTest {
 
     private final Reports reports = new Reports();
     private final List<String> dropped = new CopyOnWriteArrayList<>();
-    private final TransportMetrics metrics = id -> new PeerMetrics() {
+    private final TransportListener metrics = id -> new PeerListener() {
         @Override
         public void dropped(Lane lane, MessageType type, DropReason reason) {
             dropped.add(id + " " + type + " " + reason);

@@ -2,14 +2,14 @@ package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -30,7 +30,7 @@ class PeerTableTest {
             scheduler,
             Runnable::run,
             new Random(1),
-            TransportMetrics.NONE,
+            TransportListener.NONE,
             StreamCoupler.NONE,
             MemoryBudget.unlimited());
 

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import java.io.IOException;
@@ -229,7 +229,7 @@ class ProberTest extends DialFixture {
 
     @Test
     void shouldNotWarnOfTheClockWhenTheProbeIsSlow() throws Exception {
-        Surroundings around = new Surroundings();
+        PeerFixture around = new PeerFixture();
         PeerEnvironment environment =
                 around.environment(builder -> builder.probeInterval(Duration.ofMinutes(1)), Runnable::run);
         Peer probed = new Peer(

@@ -13,8 +13,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 

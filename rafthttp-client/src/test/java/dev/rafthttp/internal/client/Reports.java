@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import java.util.List;
 import java.util.Set;

@@ -3,11 +3,11 @@ package dev.rafthttp.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
@@ -27,10 +27,10 @@ class RequestFailureTest {
     static final List<Throwable> FAILURES =
             List.of(new IllegalStateException("broken"), new StackOverflowError("deep"), new OutOfMemoryError("full"));
 
-    private final Surroundings surroundings = new Surroundings();
+    private final PeerFixture fixture = new PeerFixture();
     private final AtomicInteger requests = new AtomicInteger();
 
-    private final PeerEnvironment environment = surroundings.environment(builder -> builder.probeInterval(INTERVAL));
+    private final PeerEnvironment environment = fixture.environment(builder -> builder.probeInterval(INTERVAL));
     private final Peer peer = new Peer(
             environment,
             Transports.REMOTE,
@@ -73,10 +73,10 @@ class RequestFailureTest {
     void shouldProbeAgainAfterEachIntervalWhenAProbeThrows(Throwable failure) {
         try (LogLines log = LogLines.of(Prober.class)) {
             prober(throwing(failure)).start();
-            surroundings.scheduler.advance(INTERVAL);
+            fixture.scheduler.advance(INTERVAL);
             assertThat(requests).hasValue(1);
 
-            surroundings.scheduler.advance(INTERVAL.multipliedBy(3));
+            fixture.scheduler.advance(INTERVAL.multipliedBy(3));
 
             assertThat(requests).hasValue(4);
             assertThat(log.texts())
@@ -91,10 +91,10 @@ class RequestFailureTest {
         try (LogLines log = LogLines.of(Prober.class)) {
             Prober prober = prober(throwing(new IllegalStateException("broken")));
             prober.start();
-            surroundings.scheduler.advance(INTERVAL);
+            fixture.scheduler.advance(INTERVAL);
 
             prober.close();
-            surroundings.scheduler.advance(INTERVAL.multipliedBy(3));
+            fixture.scheduler.advance(INTERVAL.multipliedBy(3));
 
             assertThat(requests).hasValue(1);
             assertThat(log.texts()).hasSize(1);
@@ -104,9 +104,9 @@ class RequestFailureTest {
     @Test
     void shouldGoOnProbingWhenTheHeapIsFull() {
         prober(throwing(new OutOfMemoryError("full"))).start();
-        surroundings.scheduler.setHeapFull(true);
+        fixture.scheduler.setHeapFull(true);
 
-        surroundings.scheduler.advance(INTERVAL.multipliedBy(2));
+        fixture.scheduler.advance(INTERVAL.multipliedBy(2));
 
         assertThat(requests).hasValue(2);
     }
@@ -122,14 +122,14 @@ class RequestFailureTest {
                         peer,
                         StreamType.MESSAGE)
                 .start();
-        surroundings.scheduler.advance(Duration.ofSeconds(1));
-        surroundings.scheduler.setHeapFull(true);
-        assertThatThrownBy(surroundings.executor::runAll).hasMessage("no room for a task");
-        surroundings.scheduler.setHeapFull(false);
+        fixture.scheduler.advance(Duration.ofSeconds(1));
+        fixture.scheduler.setHeapFull(true);
+        assertThatThrownBy(fixture.executor::runAll).hasMessage("no room for a task");
+        fixture.scheduler.setHeapFull(false);
         assertThat(requests).hasValue(2);
 
-        surroundings.scheduler.advance(Duration.ofSeconds(4));
-        surroundings.executor.runAll();
+        fixture.scheduler.advance(Duration.ofSeconds(4));
+        fixture.executor.runAll();
 
         assertThat(requests).hasValue(3);
     }

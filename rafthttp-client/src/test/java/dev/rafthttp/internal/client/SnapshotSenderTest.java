@@ -11,24 +11,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.IncompatibleVersionException;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -162,7 +162,7 @@ class SnapshotSenderTest {
         };
         TestSnapshotData database = TestSnapshotData.of(10);
         try (TransportRuntime runtime = new TransportRuntime(
-                config().build(), reports, TransportMetrics.NONE, coupler, MemoryBudget.unlimited())) {
+                config().build(), reports, TransportListener.NONE, coupler, MemoryBudget.unlimited())) {
             runtime.start();
             manager = new PeerManager(runtime);
             manager.addPeer(REMOTE, List.of(peer.url()));

@@ -125,13 +125,13 @@ public final class FrameBuffer {
     }
 
     void putByte(int value) {
-        room(1);
+        ensureCapacity(1);
         array[position++] = (byte) value;
     }
 
     /** Puts a u64, big-endian. */
     void putLong(long value) {
-        room(Long.BYTES);
+        ensureCapacity(Long.BYTES);
         U64.set(array, position, value);
         position += Long.BYTES;
     }
@@ -143,7 +143,7 @@ public final class FrameBuffer {
             reference(ByteBuffer.wrap(message.toByteArray()));
             return;
         }
-        room(size);
+        ensureCapacity(size);
         try {
             message.writeTo(messages);
             messages.flush();
@@ -158,7 +158,7 @@ public final class FrameBuffer {
      * @param size {@link Entry#getSerializedSize}
      */
     void putEntry(Entry entry, int size) {
-        room(size < REFERENCE_BYTES ? size : ENTRY_HEAD_BYTES);
+        ensureCapacity(size < REFERENCE_BYTES ? size : ENTRY_HEAD_BYTES);
         // In local variables, which the compiler keeps in registers.
         byte[] to = array;
         int at = position;
@@ -207,7 +207,7 @@ public final class FrameBuffer {
     private void putBytes(ByteString bytes) {
         int size = bytes.size();
         if (size < REFERENCE_BYTES) {
-            room(size);
+            ensureCapacity(size);
             bytes.copyTo(array, position);
             position += size;
             return;
@@ -271,7 +271,7 @@ public final class FrameBuffer {
     }
 
     /** Makes sure that the next {@code bytes}, {@link #ARRAY_BYTES} at the most, fit into the array. */
-    private void room(int bytes) {
+    private void ensureCapacity(int bytes) {
         if (array.length - position < bytes) {
             sealSegment();
             nextPage();
@@ -304,7 +304,7 @@ public final class FrameBuffer {
     }
 
     private void copy(byte[] from, int start, int length) {
-        room(length);
+        ensureCapacity(length);
         System.arraycopy(from, start, array, position, length);
         position += length;
     }
@@ -376,7 +376,7 @@ public final class FrameBuffer {
         public void writeLazy(ByteBuffer value) {
             int length = value.remaining();
             if (length < REFERENCE_BYTES) {
-                room(length);
+                ensureCapacity(length);
                 value.get(array, position, length);
                 position += length;
             } else {

@@ -20,7 +20,7 @@ public interface FrameDecoder extends AutoCloseable {
      *
      * @throws dev.rafthttp.FrameTooLargeException if a length is above the limit, as soon as the length has
      *     arrived; or if a message would take too much memory, before it is decoded
-     * @throws dev.rafthttp.NoRoomException if the budget has no room for what is collected or decoded
+     * @throws dev.rafthttp.MemoryLimitException if the budget applies backpressure for what is collected or decoded
      * @throws dev.rafthttp.CorruptFrameException if the bytes are not a frame. If the frame's type is unknown,
      *     the exception's offset is that of the type. Otherwise it is where the protobuf parser stopped: within the
      *     wrong field, or right behind it

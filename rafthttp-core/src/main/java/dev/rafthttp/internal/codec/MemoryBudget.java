@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.codec;
 
-import dev.rafthttp.NoRoomException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.MemoryLimitException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * for messages that are being decoded or that Raft has not taken yet. Thread-safe; charges take no lock.
  *
  * <p>The first {@link #FREE_BYTES} of each stream or request are not charged. Heartbeats and small messages therefore
- * do not touch the budget, and are never refused for lack of room. Requests that anybody can send have fewer free bytes,
+ * do not touch the budget, and are never refused for lack of memory. Requests that anybody can send have fewer free bytes,
  * because there may be thousands of them.
  */
 public final class MemoryBudget {
@@ -69,7 +69,7 @@ public final class MemoryBudget {
      * The {@linkplain #share share} of a sender, the same at each call.
      *
      * @param peer a member of the cluster, because its share is kept. Empty for all posts whose sender is not proved by a
-     *     certificate: anybody can post in the name of a member, and must not take the room of its streams
+     *     certificate: anybody can post in the name of a member, and must not take the share of its streams
      */
     public synchronized MemoryBudget shareOf(Optional<MemberId> peer) {
         return senders.computeIfAbsent(
@@ -95,23 +95,23 @@ public final class MemoryBudget {
         long before;
         do {
             before = bytes.get();
-            checkRoom(more, before);
-            // Checked before it is added: a refused request must not take room from others, not even for a moment.
+            checkConnectionLimit(more, before);
+            // Checked before it is added: a refused request must not take memory from others, not even for a moment.
         } while (!bytes.compareAndSet(before, before + more));
         if (whole != null) {
             try {
                 whole.take(more);
-            } catch (NoRoomException full) {
+            } catch (MemoryLimitException full) {
                 bytes.addAndGet(-more);
                 throw full;
             }
         }
     }
 
-    private void checkRoom(long more, long taken) {
+    private void checkConnectionLimit(long more, long taken) {
         if (more > maxBytes - taken) {
-            throw new NoRoomException("memory limit exceeded, " + more + " more bytes do not fit: " + what + " has "
-                    + taken + " of at most " + maxBytes + " bytes");
+            throw new MemoryLimitException("memory limit exceeded, " + more + " more bytes do not fit: " + what
+                    + " has " + taken + " of at most " + maxBytes + " bytes");
         }
     }
 
@@ -140,7 +140,7 @@ public final class MemoryBudget {
         /**
          * Takes as much as is missing for a use of {@code total} bytes.
          *
-         * @throws NoRoomException if the budget has less left. What was taken before stays taken
+         * @throws MemoryLimitException if the budget has less left. What was taken before stays taken
          */
         public void cover(long total) {
             if (total <= covered) {
@@ -158,14 +158,14 @@ public final class MemoryBudget {
 
         /**
          * Checks that a use of {@code total} bytes could be covered now, and takes nothing. So a body that will not
-         * fit is refused before it is read, and a length that is only announced takes no room from others.
+         * fit is refused before it is read, and a length that is only announced takes no memory from others.
          *
          * @param total less than 0 if it is not known
-         * @throws NoRoomException if the budget has less left
+         * @throws MemoryLimitException if the budget has less left
          */
         public void expect(long total) {
             for (MemoryBudget each = MemoryBudget.this; each != null && total > covered; each = each.whole) {
-                each.checkRoom(total - covered, each.bytes());
+                each.checkConnectionLimit(total - covered, each.bytes());
             }
         }
 

@@ -4,7 +4,7 @@ import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.raftpb.Message;
 
 /** Reads the message stream, {@code u64 length, Message}, repeated; etcd's {@code messageDecoder}. */
-public final class MessageDecoder extends AtomDecoder {
+public final class MessageDecoder extends AbstractFrameDecoder {
     private static final int NO_LENGTH = -1;
 
     private final Message.Builder builder = Message.newBuilder();

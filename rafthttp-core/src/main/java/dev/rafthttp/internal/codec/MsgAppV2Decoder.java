@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.codec;
 
-import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -12,7 +12,7 @@ import java.util.List;
  * Reads the msgappv2 stream, whose frames {@link MsgAppV2Encoder} describes; etcd's {@code msgAppV2Decoder}. From an
  * AppEntries frame it restores the original MsgApp.
  */
-public final class MsgAppV2Decoder extends AtomDecoder {
+public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     /** A list that has grown beyond this, for a frame with very many entries, is not used again. */
     private static final int KEPT_ENTRIES = 1 << 14;
 

@@ -1,18 +1,18 @@
 package dev.rafthttp.internal.config;
 
-import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.RemotePolicy;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.PeerStatus;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsValidationError;
+import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsMistake;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,7 +109,7 @@ public record TransportConfig(
             PeerUrls.errorIn(url).ifPresent(errors::add);
         }
         tls.map(TlsMaterial::errorsIn).orElse(List.of()).stream()
-                .map(TlsMistake::toString)
+                .map(TlsValidationError::toString)
                 .forEach(errors::add);
         checkVersions(errors, serverVersion, minClusterVersion);
         range(errors, "queue messages", queueMessages, 1, 1 << 20);
@@ -265,7 +265,7 @@ public record TransportConfig(
         }
 
         /**
-         * The largest body of {@code POST /raft}, and the largest message (not database) of {@code POST /raft/snapshot}, in
+         * The largest body of {@code POST /raft}, and the largest message (not data) of {@code POST /raft/snapshot}, in
          * bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#postBytes}.
          */
         public Builder maxPostBytes(int bytes) {
@@ -344,7 +344,7 @@ public record TransportConfig(
         }
 
         /**
-         * How long the exchange of a snapshot that is being sent may stand still: the database brings nothing, the peer takes
+         * How long the exchange of a snapshot that is being sent may stand still: the snapshot data brings nothing, the peer takes
          * nothing, or, once it has all, has not stored it yet. Default 30 s.
          */
         public Builder snapshotTimeout(Duration timeout) {

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
-import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -21,34 +21,34 @@ import org.slf4j.LoggerFactory;
  * <p>Each method has its own try block. A common method would need a lambda, which would be allocated for every
  * message.
  */
-public final class GuardedMetrics implements TransportMetrics {
+public final class GuardedMetrics implements TransportListener {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedMetrics.class);
 
-    private final TransportMetrics metrics;
+    private final TransportListener metrics;
 
     /** There is one for all peers, because each message to an unknown member asks for that member's metrics again. */
     private final LogLimiter limiter;
 
-    private GuardedMetrics(TransportMetrics metrics, Clock clock) {
+    private GuardedMetrics(TransportListener metrics, Clock clock) {
         this.metrics = metrics;
         this.limiter = new LogLimiter(clock::nanoTime);
     }
 
-    public static TransportMetrics of(TransportMetrics metrics, Clock clock) {
+    public static TransportListener of(TransportListener metrics, Clock clock) {
         return metrics instanceof GuardedMetrics ? metrics : new GuardedMetrics(metrics, clock);
     }
 
     @Override
-    public PeerMetrics forPeer(MemberId id) {
+    public PeerListener forPeer(MemberId id) {
         return guarded(id, metrics::forPeer);
     }
 
     @Override
-    public PeerMetrics forUnknown(MemberId id) {
+    public PeerListener forUnknown(MemberId id) {
         return guarded(id, metrics::forUnknown);
     }
 
-    private PeerMetrics guarded(MemberId id, Function<MemberId, PeerMetrics> counters) {
+    private PeerListener guarded(MemberId id, Function<MemberId, PeerListener> counters) {
         try {
             return new OfPeer(id, counters.apply(id), limiter);
         } catch (RuntimeException | Error e) {
@@ -60,7 +60,7 @@ public final class GuardedMetrics implements TransportMetrics {
                         suppressed,
                         e);
             }
-            return PeerMetrics.NONE;
+            return PeerListener.NONE;
         }
     }
 
@@ -76,12 +76,12 @@ public final class GuardedMetrics implements TransportMetrics {
         }
     }
 
-    private static final class OfPeer implements PeerMetrics {
+    private static final class OfPeer implements PeerListener {
         private final MemberId peer;
-        private final PeerMetrics metrics;
+        private final PeerListener metrics;
         private final LogLimiter limiter;
 
-        OfPeer(MemberId peer, PeerMetrics metrics, LogLimiter limiter) {
+        OfPeer(MemberId peer, PeerListener metrics, LogLimiter limiter) {
             this.peer = peer;
             this.metrics = metrics;
             this.limiter = limiter;

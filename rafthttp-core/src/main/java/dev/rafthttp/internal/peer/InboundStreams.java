@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.spi.StreamType;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -17,11 +17,11 @@ public final class InboundStreams {
 
     private static final class Inbound {
         private final AtomicReference<@Nullable StreamReceiver> open = new AtomicReference<>();
-        private final Turn turn = new Turn();
+        private final DeliveryPermit turn = new DeliveryPermit();
     }
 
     /** The turn of a lane's streams to give messages to Raft. */
-    Turn turn(StreamType type) {
+    DeliveryPermit turn(StreamType type) {
         return inbound(type).turn;
     }
 

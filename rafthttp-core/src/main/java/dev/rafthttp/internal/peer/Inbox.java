@@ -1,17 +1,17 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -26,7 +26,7 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
 
     private final RaftCallback callback;
     private final MemberId peer;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
     private final MessageRules rules;
     private final ProposalQueue proposals;
     private volatile boolean paused;
@@ -35,10 +35,10 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
      * @param callback the Raft node
      * @param executor continues with the next proposals after Raft has taken one that it held
      */
-    public Inbox(MemberId peer, TransportConfig config, RaftCallback callback, Executor executor, PeerLedger ledger) {
+    public Inbox(MemberId peer, TransportConfig config, RaftCallback callback, Executor executor, PeerStats stats) {
         this.callback = callback;
         this.peer = peer;
-        this.ledger = ledger;
+        this.stats = stats;
         this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
         this.proposals = new ProposalQueue(config.queueMessages(), config.queueBytes(), executor, this);
     }
@@ -53,12 +53,12 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
     @Override
     public @Nullable CompletionStage<Void> take(Lane lane, Message m) {
         if (paused) {
-            ledger.droppedReceived(lane, m, DropReason.PAUSED);
+            stats.droppedReceived(lane, m, DropReason.PAUSED);
             return null;
         }
         DropReason refused = rules.checkReceived(m, peer, lane);
         if (refused != null) {
-            ledger.droppedReceived(lane, m, refused);
+            stats.droppedReceived(lane, m, refused);
             return null;
         }
         if (m.getType() != MessageType.MsgProp) {
@@ -68,7 +68,7 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
             return RaftCallback.TAKEN;
         }
         // Raft is not told, because the peer can be reached.
-        ledger.droppedReceived(lane, m, DropReason.PROPOSALS_FULL);
+        stats.droppedReceived(lane, m, DropReason.PROPOSALS_FULL);
         return null;
     }
 
@@ -100,7 +100,7 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
         if (failure instanceof Error error) {
             FatalErrors.report(error);
         } else {
-            ledger.processFailed(Lane.PIPELINE, m.getType(), failure);
+            stats.processFailed(Lane.PIPELINE, m.getType(), failure);
         }
     }
 
@@ -111,10 +111,10 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
      */
     public void acceptPost(Message m) {
         if (paused) {
-            ledger.droppedReceived(Lane.PIPELINE, m, DropReason.PAUSED);
+            stats.droppedReceived(Lane.PIPELINE, m, DropReason.PAUSED);
             throw new PeerUnreachableException("peer " + peer + " is paused");
         }
-        ledger.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
+        stats.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
     }
 
     @Override
@@ -124,7 +124,7 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
 
     @Override
     public void dropped(Message proposal) {
-        ledger.droppedReceived(Lane.MESSAGE, proposal, DropReason.CLOSED);
+        stats.droppedReceived(Lane.MESSAGE, proposal, DropReason.CLOSED);
     }
 
     /**
@@ -162,7 +162,7 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }
-        ledger.processFailed(lane, m.getType(), failure);
+        stats.processFailed(lane, m.getType(), failure);
         return RaftCallback.TAKEN;
     }
 

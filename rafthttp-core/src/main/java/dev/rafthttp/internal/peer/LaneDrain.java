@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.spi.StreamType;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -17,15 +17,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <ul>
  *   <li>A sender queues its message and tries to take the token. If the lane is idle, it gets the token, and encodes
  *       and writes the message itself. This has the lowest latency, because no other thread is involved. A sender that
- *       has just written many other lanes leaves this one to the {@link Drainers}.
+ *       has just written many other lanes leaves this one to the {@link WriteScheduler}.
  *   <li>While a write is under way, the token stays taken, and senders only queue. The thread that completes the write
  *       continues the drain. So batches form when the network is slower than the senders.
  *   <li>On loopback and on fast networks, writes complete at once, and no batches would form. A lane that was written
- *       less than {@link #BUSY_WITHIN_NANOS} ago is therefore left to the drainers. While they wake up, messages
+ *       less than {@link #BUSY_WITHIN_NANOS} ago is therefore left to the writeScheduler. While they wake up, messages
  *       gather.
  *   <li>A sender writes at most {@link #SENDER_BATCHES} batches, and a thread that has completed a write
- *       {@link #SELECTOR_BATCHES}. Then the drainers take over.
- *   <li>The peer closes a stream that is silent. So if the drainers do not reach a lane in time, the timer's thread writes one
+ *       {@link #SELECTOR_BATCHES}. Then the writeScheduler take over.
+ *   <li>The peer closes a stream that is silent. So if the writeScheduler do not reach a lane in time, the timer's thread writes one
  *       batch.
  * </ul>
  *
@@ -65,7 +65,7 @@ abstract class LaneDrain {
 
     private final StreamType type;
     private final Clock clock;
-    private final Drainers drainers;
+    private final WriteScheduler writeScheduler;
     private final AtomicBoolean draining = new AtomicBoolean();
     /** Whether the token waits for a drainer. The thread that changes this from true to false owns the token. */
     private final AtomicBoolean handedOver = new AtomicBoolean();
@@ -73,10 +73,10 @@ abstract class LaneDrain {
     private final Runnable drainTask = this::drainInTurn;
     private volatile long lastWriteNanos;
 
-    LaneDrain(StreamType type, Clock clock, Drainers drainers) {
+    LaneDrain(StreamType type, Clock clock, WriteScheduler writeScheduler) {
         this.type = type;
         this.clock = clock;
-        this.drainers = drainers;
+        this.writeScheduler = writeScheduler;
         this.lastWriteNanos = clock.nanoTime() - BUSY_WITHIN_NANOS;
     }
 
@@ -100,7 +100,7 @@ abstract class LaneDrain {
     abstract void failed(Throwable failure);
 
     /**
-     * The drainers could not take the lane. This thread drains it instead, and the stream stays open. Must not throw.
+     * The writeScheduler could not take the lane. This thread drains it instead, and the stream stays open. Must not throw.
      */
     abstract void notHandedOver(Throwable failure);
 
@@ -117,14 +117,14 @@ abstract class LaneDrain {
     }
 
     private boolean isForSender(long now) {
-        return now - lastWriteNanos >= BUSY_WITHIN_NANOS && drainers.letSenderWrite(now);
+        return now - lastWriteNanos >= BUSY_WITHIN_NANOS && writeScheduler.letSenderWrite(now);
     }
 
-    /** Gives the token to the drainers. Returns false if they cannot take it. */
+    /** Gives the token to the writeScheduler. Returns false if they cannot take it. */
     private boolean handOver() {
         handedOver.set(true);
         try {
-            drainers.execute(type, drainTask);
+            writeScheduler.execute(type, drainTask);
             return true;
         } catch (RuntimeException | Error e) {
             notHandedOver(e);
@@ -138,7 +138,7 @@ abstract class LaneDrain {
 
     private void drainInTurn() {
         if (takeOver()) {
-            drain(drainers.areBehind() ? 1 : BATCHES);
+            drain(writeScheduler.areBehind() ? 1 : BATCHES);
         }
     }
 
@@ -151,7 +151,7 @@ abstract class LaneDrain {
 
     /**
      * Drains the lane. The caller owns the token. Afterwards the token is free, or belongs to a write under way or to
-     * the drainers.
+     * the writeScheduler.
      *
      * @param writes how many writes this thread may make
      */
@@ -179,6 +179,6 @@ abstract class LaneDrain {
     /** The operating system has all bytes of a batch. */
     final void wrote(long nowNanos) {
         lastWriteNanos = nowNanos;
-        drainers.wrote(nowNanos);
+        writeScheduler.wrote(nowNanos);
     }
 }

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.internal.stats.PeerLedger;
+import dev.rafthttp.internal.codec.FrameEncoder;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -32,14 +32,14 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
 
     private final LaneDrain drain;
     private final StreamType type;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
     private final Clock clock;
     private final StreamSink sink;
     private final FrameEncoder encoder;
     private final boolean acknowledged;
     private final long heartbeatNanos;
     private final long timeoutNanos;
-    private final StreamAccount account;
+    private final StreamCounters account;
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
 
     /** Set when the stream shall take no more messages. */
@@ -76,7 +76,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
     OutboundStream(
             LaneDrain drain,
             StreamType type,
-            PeerLedger ledger,
+            PeerStats stats,
             TransportConfig config,
             Clock clock,
             StreamSink sink,
@@ -84,7 +84,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
             boolean acknowledged) {
         this.drain = drain;
         this.type = type;
-        this.ledger = ledger;
+        this.stats = stats;
         this.clock = clock;
         this.sink = sink;
         this.encoder = encoder;
@@ -92,7 +92,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
         this.timeoutNanos = (acknowledged ? config.streamTimeout() : config.readTimeout()).toNanos();
         this.heartbeatNanos =
                 acknowledged ? config.linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
-        this.account = new StreamAccount(ledger, type.lane(), acknowledged);
+        this.account = new StreamCounters(stats, type.lane(), acknowledged);
         this.lastAcknowledgementNanos = clock.nanoTime();
         this.lastHeartbeatNanos = lastAcknowledgementNanos;
     }
@@ -110,7 +110,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
     }
 
     /** What was sent, and what has been confirmed. */
-    StreamAccount account() {
+    StreamCounters account() {
         return account;
     }
 
@@ -187,7 +187,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
         }
         lastAcknowledgementNanos = now;
         if (roundTrip > 0) {
-            ledger.roundTrip(type, roundTrip);
+            stats.roundTrip(type, roundTrip);
         }
     }
 
@@ -232,7 +232,7 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
      *
      * @return false if the stream was not finished by this member. It is then not closed
      */
-    public boolean answerEnded() {
+    public boolean responseEnded() {
         if (!bodyEnded) {
             return false;
         }

@@ -1,13 +1,16 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
@@ -17,16 +20,13 @@ import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * {@code peer} and, without streams, {@code remote}.
  *
  * <p>Any thread. The state is in the parts: a {@link StreamWriter} for each of the two lanes with streams, the
- * {@link Pipeline}, the {@link InboundStreams}, the {@link Inbox}, and the {@link PeerLedger}, in which all others
+ * {@link Pipeline}, the {@link InboundStreams}, the {@link Inbox}, and the {@link PeerStats}, in which all others
  * enter what happens.
  */
 public final class Peer {
@@ -54,7 +54,7 @@ public final class Peer {
     private static final int FALLBACK_BYTES = 64 << 10;
 
     /**
-     * How many snapshots may be sent to the peer with their databases at the same time. Raft sends one and waits for
+     * How many snapshots may be sent to the peer with their data at the same time. Raft sends one and waits for
      * it. But Raft, or another leader behind a relay, may send the next one while one that has stalled has not ended
      * yet.
      */
@@ -71,13 +71,13 @@ public final class Peer {
     private final Dialect dialect;
     private final boolean remote;
     private final UrlPicker urls;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
     private final StreamWriter msgApp;
     private final StreamWriter message;
     private final Pipeline pipeline;
     private final Inbox inbox;
     private final InboundStreams inbound = new InboundStreams();
-    private final Contest contest;
+    private final DuplicateMemberDetector duplicates;
     private final Set<Runnable> trustChecks = ConcurrentHashMap.newKeySet();
     private final MemoryBudget received;
     private final Ticker ticker;
@@ -100,7 +100,7 @@ public final class Peer {
         this.remote = remote;
         this.urls = new UrlPicker(urls);
         this.received = environment.received().shareOf(Optional.of(id));
-        this.ledger = new PeerLedger(
+        this.stats = new PeerStats(
                 config,
                 id,
                 this.urls::urls,
@@ -109,11 +109,11 @@ public final class Peer {
                 environment.coupler(),
                 environment.reports(),
                 environment.scheduler());
-        this.inbox = new Inbox(id, config, environment.callback(), environment.executor(), ledger);
+        this.inbox = new Inbox(id, config, environment.callback(), environment.executor(), stats);
         this.msgApp = writer(StreamType.MSGAPP, new SendQueue(config.queueMessages(), config.queueBytes(), false));
         this.message = writer(StreamType.MESSAGE, new SendQueue(config.queueMessages(), config.queueBytes(), true));
-        this.pipeline = new Pipeline(config, environment.scheduler(), poster, this.urls, ledger);
-        this.contest = new Contest(environment.scheduler(), this::hasStream, this::isAlive);
+        this.pipeline = new Pipeline(config, environment.scheduler(), poster, this.urls, stats);
+        this.duplicates = new DuplicateMemberDetector(environment.scheduler(), this::hasStream, this::isAlive);
         long interval = config.linkHeartbeatInterval().toNanos();
         // A stream of etcd's dialect that opens during a pause must have its first tick in time, too.
         long longestPause = Math.min(interval, config.readTimeout().toNanos() / TICKS_A_HEARTBEAT);
@@ -123,19 +123,25 @@ public final class Peer {
     private StreamWriter writer(StreamType type, SendQueue queue) {
         boolean dialled = !remote && dialect == Dialect.PUSH;
         return new StreamWriter(
-                type, dialled, queue, environment.config(), environment.scheduler(), environment.drainers(), ledger);
+                type,
+                dialled,
+                queue,
+                environment.config(),
+                environment.scheduler(),
+                environment.writeScheduler(),
+                stats);
     }
 
     /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
     public void start() {
-        ledger.started(this::status);
+        stats.started(this::status);
         ticker.start();
     }
 
     private long tick(long nowNanos, boolean mayCut) {
         msgApp.tick(mayCut);
         message.tick(mayCut);
-        ledger.judge();
+        stats.evaluate();
         if (mayCut) {
             inbound.tick(nowNanos);
         }
@@ -155,7 +161,7 @@ public final class Peer {
             refused = offer(lane, m, bytes);
         }
         if (refused != null) {
-            ledger.dropped(lane, m, refused);
+            stats.dropped(lane, m, refused);
         }
         return refused == null;
     }
@@ -167,7 +173,7 @@ public final class Peer {
      * @return {@link RaftCallback#TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
      *     when it has been
      */
-    public CompletionStage<Void> sendWhenRoom(Message m) {
+    public CompletionStage<Void> sendWithBackpressure(Message m) {
         int bytes = DecodedSize.weight(m);
         Lane lane = lane(m.getType(), bytes);
         StreamWriter writer = writerOf(lane);
@@ -175,7 +181,7 @@ public final class Peer {
             send(m);
             return RaftCallback.TAKEN;
         }
-        return writer.offerWhenRoom(m, bytes, MessageClass.of(m.getType()));
+        return writer.offerWithBackpressure(m, bytes, MessageClass.of(m.getType()));
     }
 
     /** Chooses the lane of a message, only by its type, its size and the state of the streams. */
@@ -289,8 +295,8 @@ public final class Peer {
      *     empty if it may be opened
      */
     public Optional<StreamOrigin> rivalOf(StreamType type, Direction direction, StreamOrigin origin) {
-        Contest.Decision decision = contest.decide(type, direction, origin);
-        for (Contest.Slot loser : decision.losers()) {
+        DuplicateMemberDetector.Decision decision = duplicates.decide(type, direction, origin);
+        for (DuplicateMemberDetector.Slot loser : decision.losers()) {
             closeStream(
                     loser.type(),
                     loser.direction(),
@@ -306,12 +312,12 @@ public final class Peer {
      *     if it may be taken
      */
     public Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
-        return contest.rivalOfPost(origin);
+        return duplicates.rivalOfPost(origin);
     }
 
     /** The peer has answered a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
     public void provedBy(@Nullable String instanceDigest) {
-        contest.provedBy(instanceDigest);
+        duplicates.provedBy(instanceDigest);
     }
 
     /**
@@ -331,9 +337,9 @@ public final class Peer {
         trustChecks.forEach(Runnable::run);
     }
 
-    /** As {@link PeerLedger#streamLine}. */
+    /** As {@link PeerStats#streamLine}. */
     public Optional<String> streamLine(StreamType type) {
-        return ledger.streamLine(type);
+        return stats.streamLine(type);
     }
 
     /**
@@ -345,8 +351,8 @@ public final class Peer {
      */
     public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence) {
         StreamReceiver receiver = new StreamReceiver(
-                inbox, ledger, inbound, type, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
-        ledger.accepted();
+                inbox, stats, inbound, type, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
+        stats.accepted();
         inbound.opened(receiver);
         if (closed) {
             PeerUnreachableException gone = new PeerUnreachableException("peer " + id + " has been removed");
@@ -358,7 +364,7 @@ public final class Peer {
 
     /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */
     public boolean isReadByEtcd(StreamType type) {
-        return contest.isHeldWithoutInstance(type, Direction.OUTBOUND);
+        return duplicates.isHeldWithoutInstance(type, Direction.OUTBOUND);
     }
 
     /** {@linkplain OutboundStream#finish Finishes} the stream that this member writes on a lane, if there is one. */
@@ -386,18 +392,18 @@ public final class Peer {
         return inbox.takePost(m);
     }
 
-    /** Counts a message that came as a post of this peer, with a database or without, and was refused. */
+    /** Counts a message that came as a post of this peer, with data or without, and was refused. */
     public void refusedPost(Message m, DropReason reason) {
-        ledger.droppedReceived(Lane.PIPELINE, m, reason);
+        stats.droppedReceived(Lane.PIPELINE, m, reason);
     }
 
     /** Counts a request that came in this peer's name without its certificate, and was refused. */
     public void impersonated() {
-        ledger.impersonated();
+        stats.impersonated();
     }
 
     /**
-     * Begins to send a snapshot with its database. The caller then does the sending.
+     * Begins to send a snapshot with its data. The caller then does the sending.
      *
      * @param underWay how many snapshots are already being sent to the peer
      * @throws RaftTransportException if it cannot be sent now. This has been counted and reported
@@ -405,53 +411,53 @@ public final class Peer {
     public SnapshotDelivery sendingSnapshot(Message m, int underWay) {
         int limit = environment.config().maxPostBytes();
         if (closed) {
-            ledger.dropped(Lane.PIPELINE, m, DropReason.CLOSED);
+            stats.dropped(Lane.PIPELINE, m, DropReason.CLOSED);
             throw new PeerUnreachableException("peer " + id + " has been removed or closed");
         }
         if (paused) {
-            ledger.dropped(Lane.PIPELINE, m, DropReason.PAUSED);
+            stats.dropped(Lane.PIPELINE, m, DropReason.PAUSED);
             throw new PeerUnreachableException("peer " + id + " is paused");
         }
         if (DecodedSize.weight(m) > limit) {
-            ledger.dropped(Lane.PIPELINE, m, DropReason.TOO_LARGE);
+            stats.dropped(Lane.PIPELINE, m, DropReason.TOO_LARGE);
             throw new FrameTooLargeException("the message of the snapshot to peer " + id + " has "
                     + m.getSerializedSize() + " bytes without its data, above the limit of " + limit);
         }
         if (underWay >= MAX_SNAPSHOTS) {
-            ledger.dropped(Lane.PIPELINE, m, DropReason.QUEUE_FULL);
+            stats.dropped(Lane.PIPELINE, m, DropReason.QUEUE_FULL);
             throw new PeerUnreachableException(
                     underWay + " snapshots are already being sent to peer " + id + ", which is the limit");
         }
-        return new SnapshotDelivery(m, urls, environment.scheduler(), ledger);
+        return new SnapshotDelivery(m, urls, environment.scheduler(), stats);
     }
 
     /**
-     * Begins to receive a snapshot from the peer with its database.
+     * Begins to receive a snapshot from the peer with its data.
      *
      * @throws PeerUnreachableException if the peer is paused
      */
     public SnapshotReceipt receivingSnapshot(Message m) {
         inbox.acceptPost(m);
-        return new SnapshotReceipt(environment.scheduler(), ledger);
+        return new SnapshotReceipt(environment.scheduler(), stats);
     }
 
     /** A dial of one of the peer's URLs has failed. The next dial uses another URL. */
     public void dialFailed(StreamType type, URI url, RaftTransportException cause) {
         urls.unreachable(url);
         writer(type).dialFailed();
-        ledger.dialFailed(type, url, cause);
+        stats.dialFailed(type, url, cause);
     }
 
     /** Keeps the result of a probe. */
     public void probed(ProbeStatus status) {
-        ledger.probed(status);
+        stats.probed(status);
     }
 
     /** Closes all streams in both directions, and drops the messages that are queued. */
     public void close() {
         closed = true;
         ticker.close();
-        ledger.close();
+        stats.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(DropReason.CLOSED, cause);
         message.close(DropReason.CLOSED, cause);
@@ -487,7 +493,7 @@ public final class Peer {
 
     /** The time since which the peer has been active; empty if it is not active. */
     public Optional<Instant> activeSince() {
-        return ledger.activeSince();
+        return stats.activeSince();
     }
 
     /** The peer's status now. */
@@ -500,15 +506,15 @@ public final class Peer {
                 id,
                 urls.urls(),
                 dialect,
-                ledger.activeSince(),
+                stats.activeSince(),
                 remote,
                 paused,
                 lanes,
-                ledger.received(),
-                ledger.impersonations(),
-                ledger.follower(),
-                ledger.link(),
-                ledger.probe());
+                stats.received(),
+                stats.impersonations(),
+                stats.follower(),
+                stats.link(),
+                stats.probe());
     }
 
     @Override

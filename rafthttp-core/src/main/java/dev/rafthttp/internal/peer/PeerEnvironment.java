@@ -1,14 +1,14 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.GuardedCoupler;
 import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.internal.stats.RaftReports;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.spi.TransportMetrics;
-import dev.rafthttp.internal.util.Scheduler;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
@@ -17,10 +17,10 @@ import java.util.random.RandomGenerator;
  *
  * @param callback the Raft node, which takes messages
  * @param reports reports all other events to the Raft node
- * @param executor runs reports, proposals that Raft held, and the drainers. It must start a task even while others
+ * @param executor runs reports, proposals that Raft held, and the writeScheduler. It must start a task even while others
  *     block. It must not reject a task, not even while the transport closes, when it may run the task on the caller's
  *     thread
- * @param drainers write the lanes that senders do not write themselves
+ * @param writeScheduler write the lanes that senders do not write themselves
  * @param random for jitter. Thread-safe
  * @param received the memory that all streams and posts may take while they receive. Each peer has a share of it
  */
@@ -30,9 +30,9 @@ public record PeerEnvironment(
         RaftReports reports,
         Scheduler scheduler,
         Executor executor,
-        Drainers drainers,
+        WriteScheduler writeScheduler,
         RandomGenerator random,
-        TransportMetrics metrics,
+        TransportListener metrics,
         StreamCoupler coupler,
         MemoryBudget received) {
 
@@ -48,7 +48,7 @@ public record PeerEnvironment(
             Scheduler scheduler,
             Executor executor,
             RandomGenerator random,
-            TransportMetrics metrics,
+            TransportListener metrics,
             StreamCoupler coupler,
             MemoryBudget received) {
         this(
@@ -57,7 +57,7 @@ public record PeerEnvironment(
                 new RaftReports(callback, executor, scheduler),
                 scheduler,
                 executor,
-                Drainers.ofProcessors(executor, scheduler.nanoTime()),
+                WriteScheduler.ofProcessors(executor, scheduler.nanoTime()),
                 random,
                 metrics,
                 coupler,

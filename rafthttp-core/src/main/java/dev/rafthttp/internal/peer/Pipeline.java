@@ -3,12 +3,12 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.stats.PeerLedger;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,19 +30,19 @@ public final class Pipeline {
     private final Poster poster;
     private final UrlPicker urls;
     private final Clock clock;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
 
     private final AtomicInteger inFlight = new AtomicInteger();
     private final AtomicBoolean draining = new AtomicBoolean();
     private volatile boolean closed;
 
-    public Pipeline(TransportConfig config, Clock clock, Poster poster, UrlPicker urls, PeerLedger ledger) {
+    public Pipeline(TransportConfig config, Clock clock, Poster poster, UrlPicker urls, PeerStats stats) {
         this.queue = new SendQueue(config.pipelineQueue(), config.queueBytes(), false);
         this.maxInFlight = config.pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
         this.clock = clock;
-        this.ledger = ledger;
+        this.stats = stats;
     }
 
     /** Queues a message, or returns false if the queue is full. Never blocks. */
@@ -64,7 +64,7 @@ public final class Pipeline {
 
     /** The pipeline at this moment. */
     public LaneStatus status() {
-        return ledger.status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
+        return stats.status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
     }
 
     private void drain() {
@@ -77,7 +77,7 @@ public final class Pipeline {
                     }
                     if (closed) {
                         queue.release();
-                        ledger.dropped(Lane.PIPELINE, message, DropReason.CLOSED);
+                        stats.dropped(Lane.PIPELINE, message, DropReason.CLOSED);
                     } else {
                         post(message);
                     }
@@ -129,19 +129,19 @@ public final class Pipeline {
                 return;
             }
             begun = true;
-            ledger.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+            stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
 
         @Override
         public void delivered() {
-            endWith(() -> ledger.posted(message, clock.nanoTime() - startNanos));
+            endWith(() -> stats.posted(message, clock.nanoTime() - startNanos));
         }
 
         @Override
         public void refused(RaftTransportException cause) {
             endWith(() -> {
                 urls.unreachable(url);
-                ledger.postRefused(message, cause);
+                stats.postRefused(message, cause);
             });
         }
 
@@ -149,11 +149,11 @@ public final class Pipeline {
         public void failed(Throwable cause) {
             endWith(() -> {
                 urls.unreachable(url);
-                ledger.postFailed(message, begun, cause);
+                stats.postFailed(message, begun, cause);
             });
         }
 
-        /** Enters the outcome in the ledger, once, and starts the next post, even if the ledger throws an exception. */
+        /** Enters the outcome in the statistics, once, and starts the next post, even if the stats throws an exception. */
         private void endWith(Runnable accounting) {
             if (!over.compareAndSet(false, true)) {
                 return;

@@ -127,7 +127,7 @@ public final class SendQueue {
      * @return {@link RaftCallback#TAKEN} if the message has been added; otherwise a stage that is completed when it has
      *     been
      */
-    public CompletionStage<Void> offerWhenRoom(Message message, int bytes, MessageClass messageClass) {
+    public CompletionStage<Void> offerWithBackpressure(Message message, int bytes, MessageClass messageClass) {
         if (waiting.get() == 0 && offer(message, bytes, messageClass)) {
             return RaftCallback.TAKEN;
         }

@@ -2,15 +2,15 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One snapshot that is being sent to a peer with its database. Tells the ledger how that ended; the ledger counts it
+ * One snapshot that is being sent to a peer with its data. Tells the statistics how that ended; the stats counts it
  * and tells Raft. Only the first outcome counts. This is etcd's {@code snapshotSender} without the sending. Any thread.
  */
 public final class SnapshotDelivery {
@@ -18,20 +18,20 @@ public final class SnapshotDelivery {
     private final UrlPicker urls;
     private final URI url;
     private final Clock clock;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
     private final long startNanos;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    public SnapshotDelivery(Message message, UrlPicker urls, Clock clock, PeerLedger ledger) {
+    public SnapshotDelivery(Message message, UrlPicker urls, Clock clock, PeerStats stats) {
         this.message = message;
         this.urls = urls;
         this.url = urls.pick();
         this.clock = clock;
-        this.ledger = ledger;
+        this.stats = stats;
         this.startNanos = clock.nanoTime();
-        ledger.snapshotSending();
+        stats.snapshotSending();
     }
 
     /** The URL to which the snapshot is sent. */
@@ -42,19 +42,19 @@ public final class SnapshotDelivery {
     /** There is a connection to the peer. From now on, a part of the message may have been written. */
     public void begun() {
         if (begun.compareAndSet(false, true)) {
-            ledger.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+            stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
     }
 
-    /** More bytes of the message or database were handed to the network. */
+    /** More bytes of the message or data were handed to the network. */
     public void wrote(int more) {
         bytes.addAndGet(more);
     }
 
-    /** The peer has stored the database, and its Raft has taken the message. */
+    /** The peer has stored the snapshot data, and its Raft has taken the message. */
     public void delivered() {
         if (ended.compareAndSet(false, true)) {
-            ledger.snapshotSent(message, bytes.get(), clock.nanoTime() - startNanos);
+            stats.snapshotSent(message, bytes.get(), clock.nanoTime() - startNanos);
         }
     }
 
@@ -62,7 +62,7 @@ public final class SnapshotDelivery {
     public void refused(RaftTransportException cause) {
         if (ended.compareAndSet(false, true)) {
             urls.unreachable(url);
-            ledger.snapshotRefused(message, bytes.get(), cause);
+            stats.snapshotRefused(message, bytes.get(), cause);
         }
     }
 
@@ -70,7 +70,7 @@ public final class SnapshotDelivery {
     public void failed(RaftTransportException cause) {
         if (ended.compareAndSet(false, true)) {
             urls.unreachable(url);
-            ledger.snapshotFailed(message, begun.get(), bytes.get(), cause);
+            stats.snapshotFailed(message, begun.get(), bytes.get(), cause);
         }
     }
 

@@ -1,18 +1,18 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.Lane;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.internal.stats.Tally;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.stats.BatchCounter;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread at a time brings bytes. While Raft holds a message that it has not taken yet, {@link #receive} takes no
  * more bytes, and the caller does not read the connection. No thread blocks.
  *
- * <p>All streams of a lane share one {@link Turn}. When a new stream replaces an old one, it waits until Raft has taken
+ * <p>All streams of a lane share one {@link DeliveryPermit}. When a new stream replaces an old one, it waits until Raft has taken
  * the old stream's last message. So the lane's messages stay in order.
  */
 public final class StreamReceiver implements FrameDecoder.FrameSink {
@@ -42,12 +42,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private static final int MOST_LINK_HEARTBEATS = 10_000;
 
     private final Taker taker;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
     private final InboundStreams streams;
     private final StreamType type;
     private final FrameDecoder decoder;
     private final InboundStream stream;
-    private final Turn turn;
+    private final DeliveryPermit turn;
     private final Clock clock;
     private final long maxSilenceNanos;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -61,19 +61,19 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         /**
          * Takes a message, on the thread that reads it, which then counts it. Must not block.
          *
-         * @return {@link RaftCallback#TAKEN}; or, if Raft has no room yet, a stage that is completed when Raft has
+         * @return {@link RaftCallback#TAKEN}; or, if Raft applies backpressure, a stage that is completed when Raft has
          *     taken the message; or null if the message has been dropped and counted
          */
         @Nullable CompletionStage<Void> take(Lane lane, Message message);
     }
 
     /**
-     * What the ledger has been told of the stream. It is told of the opening first and of the closing second, and the
+     * What the stats has been told of the stream. It is told of the opening first and of the closing second, and the
      * second call does not begin before the first has returned.
      */
     private enum Told {
         NOTHING,
-        /** The reading thread is telling the ledger that the stream is open. */
+        /** The reading thread is telling the stats that the stream is open. */
         OPENING,
         /** The stream was closed during {@link #OPENING}. The reading thread tells that next. */
         OPENING_CLOSED,
@@ -83,7 +83,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     // The next six belong to the reading thread.
 
-    private final Tally received;
+    private final BatchCounter received;
 
     /** Completed when the coupler lets the stream be read; null before the first bytes. */
     private @Nullable CompletableFuture<Void> readable;
@@ -118,7 +118,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     public StreamReceiver(
             Taker taker,
-            PeerLedger ledger,
+            PeerStats stats,
             InboundStreams streams,
             StreamType type,
             FrameDecoder decoder,
@@ -126,13 +126,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             Clock clock,
             long maxSilenceNanos) {
         this.taker = taker;
-        this.ledger = ledger;
+        this.stats = stats;
         this.streams = streams;
         this.type = type;
         this.decoder = decoder;
         this.stream = stream;
         this.turn = streams.turn(type);
-        this.received = new Tally(type.lane(), ledger::received);
+        this.received = new BatchCounter(type.lane(), stats::received);
         this.clock = clock;
         this.maxSilenceNanos = maxSilenceNanos;
         this.waitingSinceNanos = clock.nanoTime();
@@ -147,7 +147,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      *     it offers the remaining bytes of {@code in} again
      * @throws CorruptFrameException if the bytes are not frames
      * @throws FrameTooLargeException if a frame is above the limit, or would be after it is decoded
-     * @throws NoRoomException if there is no room for the frame beside everything else that is being received
+     * @throws MemoryLimitException if there is no room for the frame beside everything else that is being received
      * @throws PeerUnreachableException if the stream has been closed
      */
     public boolean receive(ByteBuffer in) {
@@ -177,7 +177,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** Asks the coupler once. If it lets the stream wait, the reader is resumed later. */
     private boolean isReadable() {
         if (readable == null) {
-            readable = ledger.whenReadable(type).toCompletableFuture();
+            readable = stats.whenReadable(type).toCompletableFuture();
         }
         if (readable.isDone()) {
             return true;
@@ -195,13 +195,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         try {
             decoder.decode(in, this);
         } catch (CorruptFrameException | FrameTooLargeException e) {
-            ledger.corrupt(type);
+            stats.corrupt(type);
             throw e;
         } catch (OutOfMemoryError e) {
             if (withRaft) {
                 throw e;
             }
-            throw new NoRoomException(
+            throw new MemoryLimitException(
                     "the frame at offset " + decoder.offset() + " does not fit in the heap of "
                             + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
                     e);
@@ -260,14 +260,14 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     /**
-     * Tells the ledger that the stream is open, if its first byte has not done so. Called by the thread that will read.
+     * Tells the statistics that the stream is open, if its first byte has not done so. Called by the thread that will read.
      */
     public void begin() {
         if (told.get() != Told.NOTHING || !told.compareAndSet(Told.NOTHING, Told.OPENING)) {
             return;
         }
         try {
-            ledger.begun(type);
+            stats.begun(type);
         } finally {
             if (!told.compareAndSet(Told.OPENING, Told.OPEN)) {
                 tellEnd(Objects.requireNonNull(closeCause));
@@ -282,7 +282,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     public void end() {
         if (!decoder.isAtFrameBoundary()) {
-            ledger.corrupt(type);
+            stats.corrupt(type);
             throw new CorruptFrameException(decoder.offset(), "the stream ends within a frame");
         }
     }
@@ -307,7 +307,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     private void tellEnd(Throwable cause) {
         streams.closed(this);
-        ledger.ended(type, cause);
+        stats.ended(type, cause);
     }
 
     /**

@@ -3,18 +3,18 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.internal.stats.Tally;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.internal.stats.BatchCounter;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Yielder;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>What the lane does with failures</h2>
  *
- * Anything that is thrown while the lane is drained closes the stream, and is entered in the ledger. The messages have
+ * Anything that is thrown while the lane is drained closes the stream, and is entered in the statistics. The messages have
  * the same fate as after any other end of a stream: those that were taken from the queue are in doubt, and the others
  * wait for the next stream. Each step changes the lane's state before it calls code that may throw, so that no step
  * fails twice.
@@ -52,7 +52,7 @@ public final class StreamWriter extends LaneDrain {
     private final SendQueue queue;
     private final QueueAge age;
     private final Clock clock;
-    private final PeerLedger ledger;
+    private final PeerStats stats;
     private final TransportConfig config;
     private final Phase unattached;
 
@@ -84,15 +84,15 @@ public final class StreamWriter extends LaneDrain {
             SendQueue queue,
             TransportConfig config,
             Clock clock,
-            Drainers drainers,
-            PeerLedger ledger) {
-        super(type, clock, drainers);
+            WriteScheduler writeScheduler,
+            PeerStats stats) {
+        super(type, clock, writeScheduler);
         this.type = type;
         this.lane = type.lane();
         this.queue = queue;
         this.age = new QueueAge(queue);
         this.clock = clock;
-        this.ledger = ledger;
+        this.stats = stats;
         this.config = config;
         this.unattached = dialled ? Phase.CONNECTING : Phase.DETACHED;
         this.phase = unattached;
@@ -125,8 +125,8 @@ public final class StreamWriter extends LaneDrain {
      * As {@link #offer}, but if the queue is full, the message waits for room. The stage is completed when it is
      * queued.
      */
-    public CompletionStage<Void> offerWhenRoom(Message message, int bytes, MessageClass messageClass) {
-        CompletionStage<Void> queued = queue.offerWhenRoom(message, bytes, messageClass);
+    public CompletionStage<Void> offerWithBackpressure(Message message, int bytes, MessageClass messageClass) {
+        CompletionStage<Void> queued = queue.offerWithBackpressure(message, bytes, messageClass);
         signal();
         return queued;
     }
@@ -138,7 +138,7 @@ public final class StreamWriter extends LaneDrain {
      * @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead
      */
     public OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
-        OutboundStream stream = new OutboundStream(this, type, ledger, config, clock, sink, encoder, acknowledged);
+        OutboundStream stream = new OutboundStream(this, type, stats, config, clock, sink, encoder, acknowledged);
         Attachment attachment = new Attachment(stream);
         Attachment never = next.getAndSet(attachment);
         if (never != null) {
@@ -212,7 +212,7 @@ public final class StreamWriter extends LaneDrain {
         }
         OutboundStream stream = attached.stream;
         long now = clock.nanoTime();
-        ledger.waited(type, age.at(now));
+        stats.waited(type, age.at(now));
         Optional<Throwable> death = mayCut ? stream.deathBy(now) : Optional.empty();
         if (death.isPresent()) {
             stream.close(death.get());
@@ -251,7 +251,7 @@ public final class StreamWriter extends LaneDrain {
         int queued = queue.messages();
         Attachment attached = current;
         long underWay = attached == null ? 0 : attached.stream.account().underWay();
-        return ledger.status(lane, isAttached(), queued, queue.bytes(), underWay);
+        return stats.status(lane, isAttached(), queued, queue.bytes(), underWay);
     }
 
     @Override
@@ -292,7 +292,7 @@ public final class StreamWriter extends LaneDrain {
     private final class Attachment {
         private final OutboundStream stream;
         private final FrameBuffer buffer = new FrameBuffer();
-        private final Tally sent = new Tally(lane, ledger::sent);
+        private final BatchCounter sent = new BatchCounter(lane, stats::sent);
         private final Yielder yielder = new Yielder();
         private @Nullable ByteBuffer piece;
         private long startNanos;
@@ -337,7 +337,7 @@ public final class StreamWriter extends LaneDrain {
             if (buffer.size() > 0) {
                 long now = clock.nanoTime();
                 wrote(now);
-                ledger.written(now - startNanos, msgApps);
+                stats.written(now - startNanos, msgApps);
                 stream.account().written(messages);
                 messages = 0;
                 msgApps = 0;
@@ -403,8 +403,8 @@ public final class StreamWriter extends LaneDrain {
                     finish();
                 }
             } finally {
-                ledger.unwritten(msgApps);
-                ledger.inDoubt(lane, stream.account().end());
+                stats.unwritten(msgApps);
+                stats.inDoubt(lane, stream.account().end());
             }
         }
     }
@@ -464,14 +464,14 @@ public final class StreamWriter extends LaneDrain {
             if (lost.stream.isFinished()) {
                 finished(lost.stream, cause);
             } else {
-                ledger.detached(type, cause);
+                stats.detached(type, cause);
             }
         }
     }
 
     private void finished(OutboundStream stream, Throwable cause) {
         try {
-            ledger.finished(type, cause);
+            stats.finished(type, cause);
         } finally {
             stream.left();
         }
@@ -484,7 +484,7 @@ public final class StreamWriter extends LaneDrain {
             phase = Phase.ATTACHED;
             heartbeatDue = false;
             attached.stream.opened();
-            ledger.attached(type);
+            stats.attached(type);
         }
         return attached;
     }
@@ -492,7 +492,7 @@ public final class StreamWriter extends LaneDrain {
     private void dropQueued(DropReason reason) {
         for (Message message = queue.poll(); message != null; message = queue.poll()) {
             queue.release();
-            ledger.dropped(lane, message, reason);
+            stats.dropped(lane, message, reason);
         }
     }
 
@@ -515,7 +515,7 @@ public final class StreamWriter extends LaneDrain {
     @Override
     void notHandedOver(Throwable failure) {
         try {
-            ledger.failed(type, failure);
+            stats.failed(type, failure);
         } catch (RuntimeException | Error e) {
             // Logging needs memory and stack, which may be what is missing. The lane must continue all the same.
             suppress(e, failure);

@@ -82,7 +82,7 @@ final class Ticker {
         long periods = restNanos <= 0 ? 1 : Math.min(mostPeriods, (restNanos - 1) / periodNanos + 1);
         try {
             repeatEvery(periods * periodNanos);
-        } catch (OutOfMemoryError noRoom) {
+        } catch (OutOfMemoryError outOfMemory) {
             // The ticks go on with the pause that they have, and the next one tries again.
         }
         dueNanos = nowNanos + pauseNanos;

@@ -67,7 +67,7 @@ public final class MessageRules {
     /**
      * Checks a message that came to the local member by {@code POST /raft/snapshot}, as {@link #checkReceived} does.
      *
-     * @return why it is refused; null if its database may be stored and Raft may have it
+     * @return why it is refused; null if its data may be stored and Raft may have it
      */
     public @Nullable DropReason checkReceivedSnapshot(Message m, MemberId sender) {
         DropReason wrongType = checkType(m);

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.protocol;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.StreamType;
 
 /** The names on the wire: paths, headers, and etcd's words for refusals. */
 public final class Protocol {
@@ -9,7 +9,7 @@ public final class Protocol {
 
     /** A {@code POST} with one message. */
     public static final String PIPELINE_PATH = "/raft";
-    /** A {@code POST} with a message and its database. */
+    /** A {@code POST} with a message and its data. */
     public static final String SNAPSHOT_PATH = "/raft/snapshot";
     /** A probe. */
     public static final String PROBING_PATH = "/raft/probing";

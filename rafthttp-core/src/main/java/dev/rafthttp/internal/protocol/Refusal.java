@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.protocol;
 
-import dev.rafthttp.DropReason;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.ClusterId;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,13 +45,13 @@ public enum Refusal {
     // WIRE: the one 403. In etcd the server refuses a post, not the transport, with other words and another status.
     POST_FROM_REMOVED_MEMBER(403, Protocol.POST_FROM_REMOVED_MEMBER, Meaning.REMOVED),
     POST_TOO_LARGE(413, "raft message too large", Meaning.TOO_LARGE),
-    POST_NO_ROOM(503, "no memory for the raft message"),
+    POST_OUT_OF_MEMORY(503, "no memory for the raft message"),
     POST_UNREADABLE(400, "error reading raft message"),
     POST_NO_MESSAGE(400, "error unmarshalling raft message"),
     POST_WRONG_TYPE(400, "wrong raft message type"),
     POST_CLOSING(503, "closing, takes no raft message"),
     POST_NOT_PROCESSED(500, "error processing raft message"),
-    SNAPSHOT_NO_ROOM(503, "no memory for the snapshot's message"),
+    SNAPSHOT_OUT_OF_MEMORY(503, "no memory for the snapshot's message"),
     SNAPSHOTS_TOO_MANY(503, "too many snapshots are being received"),
     // WIRE: for these, etcd adds the cause in parentheses.
     SNAPSHOT_NO_MESSAGE(400, "failed to decode raft message"),
@@ -66,7 +66,7 @@ public enum Refusal {
     /** What was asked for. The same status has different meanings to the two. */
     public enum Asked {
         STREAM,
-        /** A post, with a database or without. */
+        /** A post, with data or without. */
         POST
     }
 

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.stats;
 
-import dev.rafthttp.spi.PeerMetrics;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.spi.PeerListener;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Activity {
     private final Clock clock;
-    private final PeerMetrics metrics;
+    private final PeerListener metrics;
     private int attachedStreams;
     private boolean closed;
     private @Nullable Instant since;
 
-    Activity(Clock clock, PeerMetrics metrics) {
+    Activity(Clock clock, PeerListener metrics) {
         this.clock = clock;
         this.metrics = metrics;
     }

@@ -1,14 +1,14 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovalStatus;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.FewThreads;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,7 +39,7 @@ public final class RaftReports {
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
         this.raft = raft;
         this.executor = executor;
-        this.inTurn = new FewThreads(executor, 1);
+        this.inTurn = new LimitedExecutor(executor, 1);
         this.clock = clock;
     }
 

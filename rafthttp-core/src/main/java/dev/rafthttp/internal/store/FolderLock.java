@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.store;
 
-import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.FolderInUseException;
+import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -28,18 +28,18 @@ final class Certificates {
     }
 
     /** In the order of the file; 1 or more. */
-    static List<X509Certificate> read(PemFile file) throws UnusableException {
+    static List<X509Certificate> read(PemFile file) throws InvalidPemException {
         List<X509Certificate> certificates = new ArrayList<>();
         for (PemFile.Block block : file.labelled(LABEL)) {
             try {
                 CertificateFactory x509 = CertificateFactory.getInstance("X.509");
                 certificates.add((X509Certificate) x509.generateCertificate(new ByteArrayInputStream(block.bytes())));
             } catch (CertificateException e) {
-                throw new UnusableException("holds a certificate that is damaged: " + e.getMessage(), e);
+                throw new InvalidPemException("holds a certificate that is damaged: " + e.getMessage(), e);
             }
         }
         if (certificates.isEmpty()) {
-            throw new UnusableException("holds no certificate");
+            throw new InvalidPemException("holds no certificate");
         }
         return certificates;
     }

@@ -20,34 +20,34 @@ record PemFile(List<Block> blocks) {
             return label.startsWith("ENCRYPTED ") || text.contains(ENCRYPTED);
         }
 
-        byte[] bytes() throws UnusableException {
+        byte[] bytes() throws InvalidPemException {
             try {
                 return Base64.getDecoder().decode(text.replaceAll("\\s", ""));
             } catch (IllegalArgumentException e) {
-                throw new UnusableException("holds a " + label + " that is not Base64: " + e.getMessage());
+                throw new InvalidPemException("holds a " + label + " that is not Base64: " + e.getMessage());
             }
         }
     }
 
-    static PemFile parse(byte[] content) throws UnusableException {
+    static PemFile parse(byte[] content) throws InvalidPemException {
         String text = new String(content, StandardCharsets.ISO_8859_1);
         List<Block> blocks = new ArrayList<>();
         int begin = text.indexOf(BEGIN);
         if (begin < 0) {
-            throw new UnusableException("is not PEM: there is no \"-----BEGIN\" in it");
+            throw new InvalidPemException("is not PEM: there is no \"-----BEGIN\" in it");
         }
         while (begin >= 0) {
             int labelEnd = text.indexOf(DASHES, begin + BEGIN.length());
             int start = labelEnd + DASHES.length();
             int end = text.indexOf(END, start);
             if (labelEnd < 0 || end < 0) {
-                throw new UnusableException("is cut: its last block has no end");
+                throw new InvalidPemException("is cut: its last block has no end");
             }
             String label = text.substring(begin + BEGIN.length(), labelEnd);
             // The first END must be the block's own. If each block searched further, the time would grow with the
             // square of the file's length.
             if (!text.startsWith(label + DASHES, end + END.length())) {
-                throw new UnusableException("is cut: a " + label + " has no end");
+                throw new InvalidPemException("is cut: a " + label + " has no end");
             }
             blocks.add(new Block(label, text.substring(start, end)));
             begin = text.indexOf(BEGIN, end + END.length() + label.length() + DASHES.length());

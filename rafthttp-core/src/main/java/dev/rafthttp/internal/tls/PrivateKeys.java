@@ -29,35 +29,35 @@ final class PrivateKeys {
 
     private PrivateKeys() {}
 
-    static PrivateKey read(PemFile file, PublicKey of) throws UnusableException {
+    static PrivateKey read(PemFile file, PublicKey of) throws InvalidPemException {
         List<PemFile.Block> keys = file.labelled(LABEL);
         if (keys.size() != 1) {
-            throw new UnusableException("holds " + (keys.isEmpty() ? "no" : keys.size()) + " private keys");
+            throw new InvalidPemException("holds " + (keys.isEmpty() ? "no" : keys.size()) + " private keys");
         }
         PemFile.Block block = keys.get(0);
         if (block.isEncrypted()) {
-            throw new UnusableException("is encrypted; decrypt it with: openssl pkey -in FILE -out FILE.plain");
+            throw new InvalidPemException("is encrypted; decrypt it with: openssl pkey -in FILE -out FILE.plain");
         }
         byte[] bytes = block.bytes();
         PrivateKey key = parse(block.label().equals(LABEL) ? bytes : pkcs8(of, bytes), of);
         if (!belongTogether(key, of)) {
-            throw new UnusableException("holds a private key that does not belong to the certificate");
+            throw new InvalidPemException("holds a private key that does not belong to the certificate");
         }
         return key;
     }
 
-    private static PrivateKey parse(byte[] pkcs8, PublicKey of) throws UnusableException {
+    private static PrivateKey parse(byte[] pkcs8, PublicKey of) throws InvalidPemException {
         try {
             return KeyFactory.getInstance(of.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException e) {
-            throw new UnusableException(
+            throw new InvalidPemException(
                     "holds no private key for the certificate, whose key is " + of.getAlgorithm() + ": "
                             + e.getMessage(),
                     e);
         }
     }
 
-    private static boolean belongTogether(PrivateKey key, PublicKey of) throws UnusableException {
+    private static boolean belongTogether(PrivateKey key, PublicKey of) throws InvalidPemException {
         if (key instanceof RSAKey one && of instanceof RSAKey other) {
             return one.getModulus().equals(other.getModulus());
         }
@@ -71,7 +71,7 @@ final class PrivateKeys {
             signature.update(of.getEncoded());
             return signature.verify(signed);
         } catch (GeneralSecurityException e) {
-            throw new UnusableException("cannot be used for signing: " + e.getMessage(), e);
+            throw new InvalidPemException("cannot be used for signing: " + e.getMessage(), e);
         }
     }
 

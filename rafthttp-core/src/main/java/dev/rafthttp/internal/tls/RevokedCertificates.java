@@ -32,7 +32,7 @@ final class RevokedCertificates {
     }
 
     /** @param trusted the trusted CAs. A list that names one of them as its issuer must have that CA's signature */
-    static RevokedCertificates read(byte[] content, List<X509Certificate> trusted) throws UnusableException {
+    static RevokedCertificates read(byte[] content, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509CRL> lists = new ArrayList<>();
         if (new String(content, StandardCharsets.ISO_8859_1).contains(PEM)) {
             for (PemFile.Block block : PemFile.parse(content).labelled(LABEL)) {
@@ -42,7 +42,7 @@ final class RevokedCertificates {
             lists.addAll(parse(content));
         }
         if (lists.isEmpty()) {
-            throw new UnusableException("holds no CRL");
+            throw new InvalidPemException("holds no CRL");
         }
         for (X509CRL list : lists) {
             checkSignature(list, trusted);
@@ -50,23 +50,23 @@ final class RevokedCertificates {
         return new RevokedCertificates(List.copyOf(lists));
     }
 
-    private static List<X509CRL> parse(byte[] der) throws UnusableException {
+    private static List<X509CRL> parse(byte[] der) throws InvalidPemException {
         try {
             Collection<? extends CRL> found =
                     CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(der));
             return found.stream().map(X509CRL.class::cast).toList();
         } catch (GeneralSecurityException e) {
-            throw new UnusableException("holds a CRL that is damaged: " + e.getMessage(), e);
+            throw new InvalidPemException("holds a CRL that is damaged: " + e.getMessage(), e);
         }
     }
 
     /** Lists of intermediate CAs cannot be checked, because their certificates come only with those of members. */
-    private static void checkSignature(X509CRL list, List<X509Certificate> trusted) throws UnusableException {
+    private static void checkSignature(X509CRL list, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509Certificate> issuers = trusted.stream()
                 .filter(ca -> ca.getSubjectX500Principal().equals(list.getIssuerX500Principal()))
                 .toList();
         if (!issuers.isEmpty() && issuers.stream().noneMatch(ca -> isSigned(list, ca))) {
-            throw new UnusableException("holds a CRL of "
+            throw new InvalidPemException("holds a CRL of "
                     + CertificateNames.shortened(list.getIssuerX500Principal().getName())
                     + " that the trusted CA of this name did not sign");
         }

@@ -6,15 +6,15 @@ import java.util.stream.Collectors;
 
 /** Some files of peer TLS cannot be used. The message names each of them, and says why. */
 public final class TlsFilesException extends IOException {
-    private final transient List<TlsMistake> errors;
+    private final transient List<TlsValidationError> errors;
 
-    TlsFilesException(List<TlsMistake> errors) {
-        super(errors.stream().map(TlsMistake::toString).collect(Collectors.joining("; ")));
+    TlsFilesException(List<TlsValidationError> errors) {
+        super(errors.stream().map(TlsValidationError::toString).collect(Collectors.joining("; ")));
         this.errors = List.copyOf(errors);
     }
 
     /** One for each file that cannot be used; 1 or more. */
-    public List<TlsMistake> errors() {
+    public List<TlsValidationError> errors() {
         return errors;
     }
 }

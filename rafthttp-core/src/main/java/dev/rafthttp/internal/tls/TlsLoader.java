@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ final class TlsLoader {
 
     private final PeerTls tls;
     private final MessageDigest digest = sha256();
-    private final Map<TlsFile, TlsMistake> errors = new EnumMap<>(TlsFile.class);
+    private final Map<TlsFile, TlsValidationError> errors = new EnumMap<>(TlsFile.class);
 
     TlsLoader(PeerTls tls) {
         this.tls = tls;
@@ -64,7 +64,7 @@ final class TlsLoader {
                 reader.content(TlsFile.CRL, tls.crlFile().get());
             }
             return Optional.of(reader.fingerprint());
-        } catch (IOException | UnusableException toldOfByLoad) {
+        } catch (IOException | InvalidPemException toldOfByLoad) {
             return Optional.empty();
         }
     }
@@ -73,16 +73,16 @@ final class TlsLoader {
         return HexFormat.of().formatHex(digest.digest());
     }
 
-    private byte[] content(TlsFile file, Path path) throws IOException, UnusableException {
+    private byte[] content(TlsFile file, Path path) throws IOException, InvalidPemException {
         byte[] content = content(path);
         digest.update((byte) file.ordinal());
         digest.update(content);
         return content;
     }
 
-    static byte[] content(Path path) throws IOException, UnusableException {
+    static byte[] content(Path path) throws IOException, InvalidPemException {
         return SafeFiles.read(path, MAX_FILE_BYTES)
-                .orElseThrow(() -> new UnusableException("has more than " + MAX_FILE_BYTES + " bytes"));
+                .orElseThrow(() -> new InvalidPemException("has more than " + MAX_FILE_BYTES + " bytes"));
     }
 
     private Optional<PemFile> read(TlsFile file, Path path) {
@@ -95,7 +95,7 @@ final class TlsLoader {
     }
 
     private interface Format<T> {
-        T parse(byte[] content) throws UnusableException;
+        T parse(byte[] content) throws InvalidPemException;
     }
 
     private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
@@ -105,7 +105,7 @@ final class TlsLoader {
             error(file, path, "is not there");
         } catch (IOException e) {
             error(file, path, "cannot be read: " + e);
-        } catch (UnusableException e) {
+        } catch (InvalidPemException e) {
             error(file, path, e.problem());
         }
         return Optional.empty();
@@ -114,7 +114,7 @@ final class TlsLoader {
     private List<X509Certificate> certificates(TlsFile file, Path path, Optional<PemFile> pem) {
         try {
             return pem.isEmpty() ? List.of() : Certificates.read(pem.get());
-        } catch (UnusableException e) {
+        } catch (InvalidPemException e) {
             error(file, path, e.problem());
             return List.of();
         }
@@ -123,14 +123,14 @@ final class TlsLoader {
     private @Nullable PrivateKey key(Optional<PemFile> pem, X509Certificate of) {
         try {
             return pem.isEmpty() ? null : PrivateKeys.read(pem.get(), of.getPublicKey());
-        } catch (UnusableException e) {
+        } catch (InvalidPemException e) {
             error(TlsFile.KEY, tls.keyFile(), e.problem());
             return null;
         }
     }
 
     private void error(TlsFile file, Path path, String problem) {
-        errors.putIfAbsent(file, new TlsMistake(file, path, problem));
+        errors.putIfAbsent(file, new TlsValidationError(file, path, problem));
     }
 
     private static MessageDigest sha256() {

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.tls;
 
-import java.util.List;
 import dev.rafthttp.tls.PeerTls;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -79,7 +79,7 @@ public final class TlsMaterial {
     }
 
     /** Reads the files, and returns everything that is wrong with them now; empty if they can be used. */
-    public static List<TlsMistake> errorsIn(PeerTls tls) {
+    public static List<TlsValidationError> errorsIn(PeerTls tls) {
         try {
             load(tls);
             return List.of();

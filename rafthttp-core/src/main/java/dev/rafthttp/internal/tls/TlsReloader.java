@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.tls.PeerTls;
 import java.util.List;

@@ -27,7 +27,7 @@ public final class TrustedCa {
     public static TrustedCa read(Path file) throws IOException {
         try {
             return new TrustedCa(file, Certificates.read(PemFile.parse(TlsLoader.content(file))));
-        } catch (UnusableException e) {
+        } catch (InvalidPemException e) {
             throw new IOException("the file " + e.problem(), e);
         }
     }

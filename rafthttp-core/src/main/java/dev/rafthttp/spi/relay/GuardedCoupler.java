@@ -1,12 +1,12 @@
 package dev.rafthttp.spi.relay;
 
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

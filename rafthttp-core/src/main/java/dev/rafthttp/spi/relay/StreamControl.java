@@ -1,9 +1,9 @@
 package dev.rafthttp.spi.relay;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -34,7 +34,7 @@ public interface StreamControl {
      *     when it has been. The caller can return this stage to the transport from which the message came, which then
      *     does not read on
      */
-    CompletionStage<Void> sendWhenRoom(Message message);
+    CompletionStage<Void> sendWithBackpressure(Message message);
 
     /** Closes a stream, or stops dialling it. Does nothing if there is none. */
     void close(MemberId peer, StreamType type, Direction direction, Throwable cause);

@@ -1,10 +1,10 @@
 package dev.rafthttp.spi.relay;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,7 +36,7 @@ public interface StreamCoupler {
 
         /**
          * Refuses the stream, with etcd's status and words for this cause. If the cause of the exception is a
-         * {@link RefusingAnswer}, the peer gets that answer.
+         * {@link RefusalResponse}, the peer gets that response.
          */
         void refuse(RaftTransportException cause);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -90,7 +90,7 @@ class DecodingBudgetTest {
         FrameDecoder last = new MessageDecoder(LIMITS, budget);
 
         assertThatThrownBy(() -> last.decode(begin(4 * MIB, 2 * MIB), sink))
-                .isInstanceOf(NoRoomException.class)
+                .isInstanceOf(MemoryLimitException.class)
                 .hasMessageMatching(
                         "memory limit exceeded, \\d+ more bytes do not fit: all that is being received has \\d+ of at most 12582912 bytes");
         // A small message needs no room.

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
-import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.fixture.MessageValues;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Pieces;
 import java.nio.ByteBuffer;
@@ -91,7 +91,7 @@ final class FuzzedStream {
             }
             isAtBoundary = decoder.isAtFrameBoundary();
             assertThat(decoder.offset()).isEqualTo(input.length);
-        } catch (CorruptFrameException | FrameTooLargeException | NoRoomException documented) {
+        } catch (CorruptFrameException | FrameTooLargeException | MemoryLimitException documented) {
             error = documented;
         }
         decoder.close();

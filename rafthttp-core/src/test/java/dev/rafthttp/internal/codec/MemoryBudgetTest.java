@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.NoRoomException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.MemoryLimitException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +54,7 @@ class MemoryBudgetTest {
         MemoryBudget.Charge charge = budget.open();
 
         assertThatThrownBy(() -> charge.cover(5L * FREE))
-                .isInstanceOf(NoRoomException.class)
+                .isInstanceOf(MemoryLimitException.class)
                 .hasMessage(
                         "memory limit exceeded, 262144 more bytes do not fit: all that is being received has 458752 of at most 655360 bytes");
 
@@ -95,7 +95,7 @@ class MemoryBudgetTest {
         charge.cover(6L * FREE);
 
         assertThatThrownBy(() -> charge.cover(7L * FREE))
-                .isInstanceOf(NoRoomException.class)
+                .isInstanceOf(MemoryLimitException.class)
                 .hasMessage(
                         "memory limit exceeded, 65536 more bytes do not fit: all that is being received from peer 2 has 327680 of at most 327680 bytes");
         assertThat(budget.bytes()).isEqualTo(5L * FREE);
@@ -145,7 +145,7 @@ class MemoryBudgetTest {
 
         assertThatThrownBy(() ->
                         IntStream.range(0, 1_000).forEach(post -> anybody.open().cover(60_000)))
-                .isInstanceOf(NoRoomException.class);
+                .isInstanceOf(MemoryLimitException.class);
 
         anybody.open().cover(1_000);
         assertThat(anybody.bytes()).isEqualTo(anybody.maxBytes());

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.fixture.MessageValues;
+import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;

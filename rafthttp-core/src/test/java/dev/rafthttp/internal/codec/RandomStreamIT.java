@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.fixture.RandomMessages;
 import dev.rafthttp.fixture.RandomReplication;
+import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Seed;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.config;
 
-import dev.rafthttp.RemotePolicy;
-import dev.rafthttp.HeapLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;

@@ -1,36 +1,36 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.label;
 import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingStats;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.spi.relay.GuardedCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.fixture.RecordingLedger;
-import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.fixture.Surroundings;
-import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.stats.PeerLedger;
+import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.RaftReports;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.spi.PeerMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.GuardedCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -60,11 +60,11 @@ class FailureTest {
     private final LogLines failedReports = LogLines.of(RaftReports.class);
     /** Which else tell of the failures, with thousands of lines of stack traces. */
     private final List<LogLines> stackTraces = Stream.of(
-                    Pipeline.class, Drainers.class, PeerLedger.class, GuardedCoupler.class)
+                    Pipeline.class, WriteScheduler.class, PeerStats.class, GuardedCoupler.class)
             .map(LogLines::of)
             .toList();
 
-    private final Surroundings surroundings = new Surroundings();
+    private final PeerFixture fixture = new PeerFixture();
     private final ScriptedPoster poster = new ScriptedPoster();
     private final ScriptedSink sink = new ScriptedSink();
 
@@ -90,12 +90,12 @@ class FailureTest {
         throw (E) failure;
     }
 
-    private Peer peer(PeerMetrics metrics, StreamCoupler coupler, Executor executor) {
-        PeerEnvironment usual = surroundings.environment();
+    private Peer peer(PeerListener metrics, StreamCoupler coupler, Executor executor) {
+        PeerEnvironment usual = fixture.environment();
         PeerEnvironment environment = new PeerEnvironment(
                 usual.config(),
-                surroundings.raft,
-                surroundings.scheduler,
+                fixture.raft,
+                fixture.scheduler,
                 executor,
                 new Random(1),
                 id -> metrics,
@@ -107,12 +107,12 @@ class FailureTest {
     @Test
     void shouldLogOnceWhenTheMetricsOfManyMembersThrow() {
         PeerEnvironment environment = new PeerEnvironment(
-                surroundings.environment().config(),
-                surroundings.raft,
-                surroundings.scheduler,
-                surroundings.executor,
+                fixture.environment().config(),
+                fixture.raft,
+                fixture.scheduler,
+                fixture.executor,
                 new Random(1),
-                id -> throwing(PeerMetrics.class, FAILURES.get(0)),
+                id -> throwing(PeerListener.class, FAILURES.get(0)),
                 StreamCoupler.NONE,
                 MemoryBudget.unlimited());
         try (LogLines log = LogLines.of(GuardedMetrics.class)) {
@@ -134,7 +134,7 @@ class FailureTest {
         Thread self = Thread.currentThread();
         self.setUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
         try {
-            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, surroundings.scheduler)
+            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler)
                     .unreachable(PeerBench.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);
@@ -145,7 +145,7 @@ class FailureTest {
     @Test
     void shouldFreeTheTokenWhenTheSameErrorIsThrownAgainByWhoIsTold() {
         OutOfMemoryError shared = new OutOfMemoryError("one and the same");
-        WriterBench bench = new WriterBench(builder -> builder, true, around -> new RecordingLedger(around) {
+        WriterBench bench = new WriterBench(builder -> builder, true, around -> new RecordingStats(around) {
             @Override
             public void failed(StreamType type, Throwable cause) {
                 throw shared;
@@ -155,17 +155,17 @@ class FailureTest {
         bench.writer.attach(sink, full, true);
         bench.rest();
         assertThat(bench.offer(heartbeat(1))).isTrue();
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
         bench.attach(new ScriptedSink());
 
         assertThat(bench.offer(heartbeat(2))).isTrue();
 
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
         assertThat(bench.queue.messages()).isZero();
     }
 
     private Peer peer() {
-        return peer(surroundings.metrics, StreamCoupler.NONE, surroundings.executor);
+        return peer(fixture.metrics, StreamCoupler.NONE, fixture.executor);
     }
 
     private void attach(Peer peer, StreamSink to, FrameEncoder encoder) {
@@ -174,7 +174,7 @@ class FailureTest {
     }
 
     private void rest() {
-        surroundings.scheduler.advance(Duration.ofMillis(1));
+        fixture.scheduler.advance(Duration.ofMillis(1));
     }
 
     private void send(Peer peer, Message... messages) {
@@ -191,13 +191,13 @@ class FailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldSendAndReceiveWhenTheMetricsThrow(Throwable failure) {
-        shouldSendAndReceive(peer(throwing(PeerMetrics.class, failure), StreamCoupler.NONE, surroundings.executor));
+        shouldSendAndReceive(peer(throwing(PeerListener.class, failure), StreamCoupler.NONE, fixture.executor));
     }
 
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldSendAndReceiveWhenTheCouplerThrows(Throwable failure) {
-        shouldSendAndReceive(peer(surroundings.metrics, throwing(StreamCoupler.class, failure), surroundings.executor));
+        shouldSendAndReceive(peer(fixture.metrics, throwing(StreamCoupler.class, failure), fixture.executor));
     }
 
     private void shouldSendAndReceive(Peer peer) {
@@ -225,7 +225,7 @@ class FailureTest {
         StreamReceiver receiver = peer.accept(StreamType.MESSAGE, new ScriptedInbound(), Duration.ofSeconds(3));
         receiver.receive(PeerBench.frames(heartbeat(7), heartbeat(8)));
         receiver.close(new IOException("reset"));
-        assertThat(surroundings.raft.processed()).hasSize(2);
+        assertThat(fixture.raft.processed()).hasSize(2);
         peer.close();
         assertThat(lane(peer, Lane.MESSAGE).attached()).isFalse();
     }
@@ -258,7 +258,7 @@ class FailureTest {
         send(peer, heartbeat(3));
 
         assertWritten(sink, heartbeat(2), heartbeat(3));
-        assertThat(surroundings.metrics.count("failed", Lane.MESSAGE)).isEqualTo(1);
+        assertThat(fixture.metrics.count("failed", Lane.MESSAGE)).isEqualTo(1);
     }
 
     @Test
@@ -340,11 +340,11 @@ class FailureTest {
 
     @Test
     void shouldWriteOnTheSendersThreadWhenTheExecutorRejects() {
-        Peer peer = peer(surroundings.metrics, StreamCoupler.NONE, task -> {
+        Peer peer = peer(fixture.metrics, StreamCoupler.NONE, task -> {
             throw new RejectedExecutionException("no thread");
         });
         attach(peer, sink, new MessageEncoder());
-        // All but the first are left to the drainers, since the lane wrote a moment ago.
+        // All but the first are left to the writeScheduler, since the lane wrote a moment ago.
         for (int i = 0; i < 10; i++) {
             assertThat(peer.send(heartbeat(i))).isTrue();
         }
@@ -355,15 +355,15 @@ class FailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldDrainTheOtherLanesWhenOneThrows(Throwable failure) {
-        Drainers drainers = new Drainers(surroundings.executor, 1, 0);
+        WriteScheduler writeScheduler = new WriteScheduler(fixture.executor, 1, 0);
         List<String> drained = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            drainers.execute(StreamType.MESSAGE, () -> FailureTest.<RuntimeException>sneakyThrow(failure));
-            surroundings.executor.runAll();
+            writeScheduler.execute(StreamType.MESSAGE, () -> FailureTest.<RuntimeException>sneakyThrow(failure));
+            fixture.executor.runAll();
         }
 
-        drainers.execute(StreamType.MSGAPP, () -> drained.add("msgapp"));
-        surroundings.executor.runAll();
+        writeScheduler.execute(StreamType.MSGAPP, () -> drained.add("msgapp"));
+        fixture.executor.runAll();
 
         assertThat(drained).containsExactly("msgapp");
     }
@@ -372,7 +372,7 @@ class FailureTest {
     @FieldSource("FAILURES")
     void shouldGiveRaftTheNextProposalWhenItThrows(Throwable failure) {
         List<String> processed = new ArrayList<>();
-        ProposalQueue proposals = new ProposalQueue(10, 1000, surroundings.executor, new ProposalQueue.Recipient() {
+        ProposalQueue proposals = new ProposalQueue(10, 1000, fixture.executor, new ProposalQueue.Recipient() {
             @Override
             public CompletionStage<Void> process(Message proposal) {
                 processed.add(label(proposal));
@@ -443,10 +443,10 @@ class FailureTest {
         peer.writer(StreamType.MSGAPP).attach(broken, new MessageEncoder(), true);
         attach(peer, sink, new MessageEncoder());
 
-        surroundings.scheduler.advance(Duration.ofMillis(1400));
+        fixture.scheduler.advance(Duration.ofMillis(1400));
 
         assertThat(WriterBench.framesIn(sink).linkHeartbeats()).isGreaterThanOrEqualTo(2);
-        surroundings.scheduler.advance(Duration.ofSeconds(1));
+        fixture.scheduler.advance(Duration.ofSeconds(1));
         assertThat(lane(peer, Lane.MESSAGE).attached())
                 .as("cut for its silence")
                 .isFalse();
@@ -456,20 +456,20 @@ class FailureTest {
     @Test
     void shouldReportASnapshotOnceWhenTheMetricsThrow() {
         Peer peer = peer(
-                throwing(PeerMetrics.class, new IllegalStateException("broken")),
+                throwing(PeerListener.class, new IllegalStateException("broken")),
                 StreamCoupler.NONE,
-                surroundings.executor);
+                fixture.executor);
         peer.close();
 
         assertThat(peer.send(TestMessages.snapshot(1))).isFalse();
-        surroundings.executor.runAll();
+        fixture.executor.runAll();
 
-        assertThat(surroundings.raft.snapshots()).hasSize(1);
+        assertThat(fixture.raft.snapshots()).hasSize(1);
     }
 
     /** Raft counts what it is told, and throws each time. */
     private Peer peerOfThrowingRaft(List<String> told, Throwable failure) {
-        PeerEnvironment usual = surroundings.environment();
+        PeerEnvironment usual = fixture.environment();
         RaftCallback raft = RaftCallback.class.cast(Proxy.newProxyInstance(
                 FailureTest.class.getClassLoader(), new Class<?>[] {RaftCallback.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("acceptsUnknownTypes")) {
@@ -482,10 +482,10 @@ class FailureTest {
         PeerEnvironment environment = new PeerEnvironment(
                 usual.config(),
                 raft,
-                surroundings.scheduler,
-                surroundings.executor,
+                fixture.scheduler,
+                fixture.executor,
                 new Random(1),
-                id -> surroundings.metrics,
+                id -> fixture.metrics,
                 StreamCoupler.NONE,
                 MemoryBudget.unlimited());
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
@@ -500,9 +500,9 @@ class FailureTest {
 
         for (int i = 1; i <= 3; i++) {
             assertThat(peer.send(TestMessages.snapshot(i))).isTrue();
-            surroundings.executor.runAll();
-            surroundings.scheduler.advance(Duration.ofSeconds(2));
-            surroundings.executor.runAll();
+            fixture.executor.runAll();
+            fixture.scheduler.advance(Duration.ofSeconds(2));
+            fixture.executor.runAll();
         }
 
         assertThat(told).filteredOn("reportSnapshot"::equals).hasSize(3);
@@ -522,7 +522,7 @@ class FailureTest {
 
         for (int i = 1; i <= 2; i++) {
             assertThat(peer.send(TestMessages.snapshot(i))).isTrue();
-            surroundings.executor.runAll();
+            fixture.executor.runAll();
         }
 
         assertThat(told).filteredOn("reportRemoved"::equals).hasSize(1);

@@ -1,24 +1,24 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.RecordingListener;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
-import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.fixture.RecordingMetrics;
-import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.fixture.Surroundings;
-import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -38,9 +38,9 @@ final class PeerBench {
     /** Of the streams that it takes. */
     static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
-    final Surroundings surroundings = new Surroundings();
-    final RecordingCallback raft = surroundings.raft;
-    final RecordingMetrics metrics = surroundings.metrics;
+    final PeerFixture fixture = new PeerFixture();
+    final RecordingCallback raft = fixture.raft;
+    final RecordingListener metrics = fixture.metrics;
     final ScriptedPoster poster = new ScriptedPoster();
     final Peer peer;
 
@@ -49,13 +49,13 @@ final class PeerBench {
     }
 
     PeerBench(UnaryOperator<TransportConfig.Builder> changes, boolean remote) {
-        peer = new Peer(surroundings.environment(changes), ID, List.of(URL), Dialect.PUSH, remote, poster);
+        peer = new Peer(fixture.environment(changes), ID, List.of(URL), Dialect.PUSH, remote, poster);
     }
 
     /** @param executor runs what the peer does not do on the caller's thread */
     PeerBench(Executor executor) {
         peer = new Peer(
-                surroundings.environment(builder -> builder, executor), ID, List.of(URL), Dialect.PUSH, false, poster);
+                fixture.environment(builder -> builder, executor), ID, List.of(URL), Dialect.PUSH, false, poster);
     }
 
     OutboundStream attach(StreamType type, ScriptedSink sink) {
@@ -95,12 +95,12 @@ final class PeerBench {
     }
 
     void rest() {
-        surroundings.scheduler.advance(Duration.ofMillis(1));
+        fixture.scheduler.advance(Duration.ofMillis(1));
     }
 
     /** Runs what waits for the executor: reports, proposals, drains. */
     void settle() {
-        surroundings.executor.runAll();
+        fixture.executor.runAll();
     }
 
     LaneStatus status(Lane lane) {

@@ -5,16 +5,16 @@ import static dev.rafthttp.internal.peer.PeerBench.ID;
 import static dev.rafthttp.internal.peer.PeerBench.frames;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.Dialect;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -40,7 +40,7 @@ class PeerLifeTest {
         OutboundStream second = bench.attach(StreamType.MESSAGE, message);
 
         for (int i = 0; i < 6; i++) {
-            bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+            bench.fixture.scheduler.advance(Duration.ofMillis(500));
             first.acknowledged(new Acknowledgement(0, 0, 0));
             second.acknowledged(new Acknowledgement(0, 0, 0));
         }
@@ -54,7 +54,7 @@ class PeerLifeTest {
         bench.peer.start();
         bench.attach(StreamType.MESSAGE, message);
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1600));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1600));
         bench.settle();
 
         assertThat(message.closeCause())
@@ -72,13 +72,13 @@ class PeerLifeTest {
         OutboundStream second = bench.attach(StreamType.MESSAGE, message);
 
         for (int i = 0; i < 100; i++) {
-            bench.surroundings.scheduler.advance(Duration.ofMillis(100));
+            bench.fixture.scheduler.advance(Duration.ofMillis(100));
             first.acknowledged(new Acknowledgement(0, 0, 0));
             second.acknowledged(new Acknowledgement(0, 0, 0));
         }
 
         assertThat(msgApp.writes()).hasSizeBetween(19, 20);
-        assertThat(bench.surroundings.scheduler.runs()).isLessThanOrEqualTo(22);
+        assertThat(bench.fixture.scheduler.runs()).isLessThanOrEqualTo(22);
     }
 
     @ParameterizedTest
@@ -86,12 +86,12 @@ class PeerLifeTest {
     void shouldCutWithinATickOfTheTimeoutWheneverTheLastAcknowledgementCame(int millis) {
         bench.peer.start();
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
-        bench.surroundings.scheduler.advance(Duration.ofMillis(millis));
+        bench.fixture.scheduler.advance(Duration.ofMillis(millis));
         stream.acknowledged(new Acknowledgement(0, 0, 0));
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1499));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1499));
         assertThat(message.closeCalls()).isZero();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(101));
+        bench.fixture.scheduler.advance(Duration.ofMillis(101));
 
         assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for 15");
     }
@@ -101,12 +101,12 @@ class PeerLifeTest {
     void shouldCutWithinATickOfTheTimeoutWheneverASilentStreamOpened(int millis) {
         List<Throwable> closed = new ArrayList<>();
         bench.peer.start();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(millis));
+        bench.fixture.scheduler.advance(Duration.ofMillis(millis));
         bench.accept(StreamType.MESSAGE, closed::add);
 
-        bench.surroundings.scheduler.advance(PeerBench.MAX_SILENCE.minusMillis(1));
+        bench.fixture.scheduler.advance(PeerBench.MAX_SILENCE.minusMillis(1));
         assertThat(closed).isEmpty();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(101));
+        bench.fixture.scheduler.advance(Duration.ofMillis(101));
 
         assertThat(closed).singleElement().asString().contains("no byte for 30");
     }
@@ -116,18 +116,18 @@ class PeerLifeTest {
         bench.peer.start();
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
 
-        bench.surroundings.scheduler.pause(Duration.ofSeconds(10));
+        bench.fixture.scheduler.pause(Duration.ofSeconds(10));
         bench.settle();
         assertThat(message.closeCalls()).isZero();
 
         // The acknowledgement that waited in the socket.
         stream.acknowledged(new Acknowledgement(0, 0, 0));
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1000));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1000));
         bench.settle();
         assertThat(message.closeCalls()).isZero();
 
-        bench.surroundings.scheduler.pause(Duration.ofSeconds(10));
-        bench.surroundings.scheduler.advance(Duration.ofMillis(200));
+        bench.fixture.scheduler.pause(Duration.ofSeconds(10));
+        bench.fixture.scheduler.advance(Duration.ofMillis(200));
         bench.settle();
         assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for 1");
     }
@@ -138,7 +138,7 @@ class PeerLifeTest {
         bench.attach(StreamType.MESSAGE, message);
 
         for (int tick = 0; tick < 12; tick++) {
-            bench.surroundings.scheduler.pause(Duration.ofMillis(400));
+            bench.fixture.scheduler.pause(Duration.ofMillis(400));
             bench.settle();
         }
 
@@ -165,8 +165,8 @@ class PeerLifeTest {
         bench.peer.writer(StreamType.MSGAPP).attach(broken, new MessageEncoder(), true);
         bench.attach(StreamType.MESSAGE, message);
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1600));
-        bench.surroundings.scheduler.advance(Duration.ofMillis(200));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1600));
+        bench.fixture.scheduler.advance(Duration.ofMillis(200));
 
         assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for");
     }
@@ -176,10 +176,10 @@ class PeerLifeTest {
         bench.peer.start();
         bench.attach(StreamType.MESSAGE, message);
 
-        bench.surroundings.scheduler.setHeapFull(true);
-        bench.surroundings.scheduler.advance(Duration.ofMillis(200));
-        bench.surroundings.scheduler.setHeapFull(false);
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1600));
+        bench.fixture.scheduler.setHeapFull(true);
+        bench.fixture.scheduler.advance(Duration.ofMillis(200));
+        bench.fixture.scheduler.setHeapFull(false);
+        bench.fixture.scheduler.advance(Duration.ofMillis(1600));
 
         assertThat(message.closeCause()).hasMessageStartingWith("no acknowledgement for");
     }
@@ -201,7 +201,7 @@ class PeerLifeTest {
         bench.attach(StreamType.MESSAGE, message);
         bench.send(TestMessages.heartbeat(1));
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1200));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1200));
 
         assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();
         assertThat(bench.status(Lane.MESSAGE).underWay()).isZero();
@@ -210,12 +210,12 @@ class PeerLifeTest {
     @Test
     void shouldLeaveNothingToTheSchedulerWhenClosed() {
         bench.peer.start();
-        assertThat(bench.surroundings.scheduler.pending()).isPositive();
+        assertThat(bench.fixture.scheduler.pending()).isPositive();
 
         bench.peer.close();
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
 
-        assertThat(bench.surroundings.scheduler.pending()).isZero();
+        assertThat(bench.fixture.scheduler.pending()).isZero();
     }
 
     @Test
@@ -244,7 +244,7 @@ class PeerLifeTest {
     @Test
     void shouldBeActiveSinceAStreamWasAttachedUntilTheLastIsLost() {
         assertThat(bench.peer.activeSince()).isEmpty();
-        Instant attached = bench.surroundings.scheduler.now();
+        Instant attached = bench.fixture.scheduler.now();
         OutboundStream first = bench.attach(StreamType.MSGAPP, msgApp);
         OutboundStream second = bench.attach(StreamType.MESSAGE, message);
 
@@ -264,13 +264,13 @@ class PeerLifeTest {
 
         bench.poster.outcome(0).delivered();
 
-        assertThat(bench.peer.activeSince()).contains(bench.surroundings.scheduler.now());
+        assertThat(bench.peer.activeSince()).contains(bench.fixture.scheduler.now());
     }
 
     @Test
     void shouldTurnToTheNextUrlWhenADialFails() {
         Peer two = new Peer(
-                bench.surroundings.environment(),
+                bench.fixture.environment(),
                 ID,
                 List.of(PeerBench.URL, URI.create("http://other:2380")),
                 Dialect.PUSH,

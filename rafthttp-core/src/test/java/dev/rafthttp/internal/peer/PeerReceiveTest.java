@@ -12,16 +12,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.Dialect;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
@@ -109,7 +109,7 @@ class PeerReceiveTest {
             for (int i = 0; i < 5000; i++) {
                 receiver.receive(frames(proposal(i)));
             }
-            bench.surroundings.scheduler.advance(Duration.ofSeconds(5));
+            bench.fixture.scheduler.advance(Duration.ofSeconds(5));
             receiver.receive(frames(proposal(5000)));
 
             assertThat(lines.warnings()).hasSize(2);
@@ -143,7 +143,7 @@ class PeerReceiveTest {
                 throw new IOException("disk full");
             }
         });
-        try (LogLines lines = LogLines.of(PeerLedger.class)) {
+        try (LogLines lines = LogLines.of(PeerStats.class)) {
             receiver.receive(frames(heartbeat(1), heartbeat(2), heartbeat(3)));
 
             assertThat(lines.warnings())
@@ -329,11 +329,11 @@ class PeerReceiveTest {
         StreamReceiver stream = bench.accept(StreamType.MESSAGE);
         stream.receive(frames(heartbeat(1)));
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(900));
+        bench.fixture.scheduler.advance(Duration.ofMillis(900));
         assertThat(rivalOf(other)).contains(one);
         assertThat(rivalOf(one)).as("its own process").isEmpty();
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(100));
+        bench.fixture.scheduler.advance(Duration.ofMillis(100));
         assertThat(rivalOf(other)).as("after two link heartbeats").isEmpty();
     }
 
@@ -386,12 +386,7 @@ class PeerReceiveTest {
             bench.raft.acceptUnknownTypes();
         }
         Peer peer = new Peer(
-                bench.surroundings.environment(),
-                PeerBench.ID,
-                List.of(PeerBench.URL),
-                Dialect.PUSH,
-                false,
-                bench.poster);
+                bench.fixture.environment(), PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, bench.poster);
         StreamReceiver receiver = peer.accept(StreamType.MESSAGE, new ScriptedInbound(), PeerBench.MAX_SILENCE);
         // Type 99.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});

@@ -11,17 +11,17 @@ import static org.assertj.core.api.Assertions.entry;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
@@ -244,13 +244,13 @@ class PeerSendTest {
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
-        Instant refused = bench.surroundings.scheduler.now();
+        Instant refused = bench.fixture.scheduler.now();
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(refused, "connection refused"));
         assertThat(bench.status(Lane.MSGAPP).lastFailure()).isEmpty();
 
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
-        Instant reset = bench.surroundings.scheduler.now();
+        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
+        Instant reset = bench.fixture.scheduler.now();
         stream.close(new PeerUnreachableException("connection reset"));
         bench.settle();
         assertThat(bench.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(reset, "connection reset"));
@@ -285,7 +285,7 @@ class PeerSendTest {
         }
         for (int millis = 0; millis < 3500; millis += 10) {
             bench.peer.send(heartbeat(millis));
-            bench.surroundings.scheduler.advance(Duration.ofMillis(10));
+            bench.fixture.scheduler.advance(Duration.ofMillis(10));
         }
         bench.settle();
 
@@ -302,7 +302,7 @@ class PeerSendTest {
             bench.poster.outcome(millis / 10).delivered();
             bench.peer.send(heartbeat(1));
             bench.peer.send(heartbeat(2));
-            bench.surroundings.scheduler.advance(Duration.ofMillis(10));
+            bench.fixture.scheduler.advance(Duration.ofMillis(10));
         }
         bench.settle();
 
@@ -315,13 +315,13 @@ class PeerSendTest {
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(1);
 
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
         stream.close(new PeerUnreachableException("connection reset"));
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(2);
 
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
         bench.peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"));
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(2);
@@ -438,7 +438,7 @@ class PeerSendTest {
                     .startsWith("dropped MsgProp of ")
                     .endsWith(" bytes to peer 2 (message lane): too_large; 0 more since the last such line");
 
-            small.surroundings.scheduler.advance(Duration.ofSeconds(5));
+            small.fixture.scheduler.advance(Duration.ofSeconds(5));
             small.peer.send(proposal(1, 2 << 20));
 
             assertThat(lines.warnings()).hasSize(2);
@@ -453,7 +453,7 @@ class PeerSendTest {
             bench.dialInVain();
             for (int second = 0; second < 3_600; second++) {
                 bench.peer.send(heartbeat(second));
-                bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+                bench.fixture.scheduler.advance(Duration.ofSeconds(1));
             }
             assertThat(lines.texts())
                     .containsExactly(

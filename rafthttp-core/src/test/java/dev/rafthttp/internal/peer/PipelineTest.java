@@ -7,15 +7,15 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.fixture.RecordingLedger;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -38,10 +38,10 @@ class PipelineTest {
     private static final int IN_FLIGHT = 4;
     private static final int QUEUED = 64;
 
-    private final Surroundings surroundings = new Surroundings();
+    private final PeerFixture fixture = new PeerFixture();
     private final ScriptedPoster poster = new ScriptedPoster();
     private final UrlPicker urls = new UrlPicker(List.of(A, B));
-    private final RecordingLedger ledger = new RecordingLedger(surroundings);
+    private final RecordingStats stats = new RecordingStats(fixture);
     private final Pipeline pipeline = pipeline(poster);
 
     @Test
@@ -95,8 +95,8 @@ class PipelineTest {
         poster.outcome(0).delivered();
 
         assertAccount(1, 1, 0);
-        assertThat(ledger.posted).containsExactly(heartbeat(1));
-        assertThat(ledger.postsFailed).isEmpty();
+        assertThat(stats.posted).containsExactly(heartbeat(1));
+        assertThat(stats.postsFailed).isEmpty();
     }
 
     @Test
@@ -107,9 +107,9 @@ class PipelineTest {
 
         assertAccount(1, 0, 0);
         assertThat(drops()).containsExactly(DropReason.REFUSED);
-        assertThat(ledger.postsFailed).containsExactly(heartbeat(1));
-        surroundings.executor.runAll();
-        assertThat(surroundings.raft.removals()).isEmpty();
+        assertThat(stats.postsFailed).containsExactly(heartbeat(1));
+        fixture.executor.runAll();
+        assertThat(fixture.raft.removals()).isEmpty();
     }
 
     @Test
@@ -119,9 +119,9 @@ class PipelineTest {
         poster.outcome(0).failed(new IOException("connection reset"));
 
         assertAccount(1, 0, 1);
-        assertThat(surroundings.metrics.count("inDoubt", Lane.PIPELINE)).isEqualTo(1);
+        assertThat(fixture.metrics.count("inDoubt", Lane.PIPELINE)).isEqualTo(1);
         assertThat(drops()).isEmpty();
-        assertThat(ledger.postsFailed).containsExactly(heartbeat(1));
+        assertThat(stats.postsFailed).containsExactly(heartbeat(1));
     }
 
     @Test
@@ -132,11 +132,11 @@ class PipelineTest {
         poster.outcome(0).failed(new ConnectException("connection refused"));
 
         assertAccount(0, 0, 0);
-        assertThat(surroundings.metrics.count("sent", Lane.PIPELINE, MessageType.MsgHeartbeat))
+        assertThat(fixture.metrics.count("sent", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isZero();
-        assertThat(surroundings.metrics.count("inDoubt", Lane.PIPELINE)).isZero();
+        assertThat(fixture.metrics.count("inDoubt", Lane.PIPELINE)).isZero();
         assertThat(drops()).containsExactly(DropReason.UNREACHABLE);
-        assertThat(ledger.postsFailed).containsExactly(heartbeat(1));
+        assertThat(stats.postsFailed).containsExactly(heartbeat(1));
     }
 
     @Test
@@ -147,8 +147,8 @@ class PipelineTest {
 
         poster.outcome(0).refused(removed);
 
-        surroundings.executor.runAll();
-        assertThat(surroundings.raft.removals()).containsExactly(removed);
+        fixture.executor.runAll();
+        assertThat(fixture.raft.removals()).containsExactly(removed);
         assertThat(drops()).containsExactly(DropReason.REFUSED);
     }
 
@@ -170,13 +170,13 @@ class PipelineTest {
         for (Message message : List.of(app(1), app(2), heartbeat(1), heartbeat(2))) {
             offer(message);
         }
-        surroundings.scheduler.advance(Duration.ofMillis(3));
+        fixture.scheduler.advance(Duration.ofMillis(3));
         poster.outcome(0).delivered();
         poster.outcome(1).failed(new IOException("connection reset"));
         poster.outcome(2).delivered();
         poster.outcome(3).failed(new IOException("connection reset"));
 
-        FollowerStatus status = ledger.follower();
+        FollowerStatus status = stats.follower();
         assertThat(status.successes()).isEqualTo(1);
         assertThat(status.failures()).isEqualTo(1);
         assertThat(status.currentNanos()).isEqualTo(3_000_000);
@@ -278,12 +278,12 @@ class PipelineTest {
         assertThat(posts.get()).isEqualTo(accepted.get());
         assertThat(raced.status().queuedMessages()).isZero();
         assertThat(mostInFlight.get()).isLessThanOrEqualTo(IN_FLIGHT);
-        assertThat(surroundings.metrics.count("sent", Lane.PIPELINE, MessageType.MsgHeartbeat))
+        assertThat(fixture.metrics.count("sent", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(accepted.get());
     }
 
     private Pipeline pipeline(Poster to) {
-        return new Pipeline(surroundings.environment().config(), surroundings.scheduler, to, urls, ledger);
+        return new Pipeline(fixture.environment().config(), fixture.scheduler, to, urls, stats);
     }
 
     private boolean offer(Message message) {
@@ -291,11 +291,11 @@ class PipelineTest {
     }
 
     private LaneStatus account() {
-        return ledger.counts(Lane.PIPELINE);
+        return stats.counts(Lane.PIPELINE);
     }
 
     private List<DropReason> drops() {
-        return ledger.drops.stream().map(RecordingLedger.Drop::reason).toList();
+        return stats.drops.stream().map(RecordingStats.Drop::reason).toList();
     }
 
     private void assertAccount(long sent, long delivered, long inDoubt) {

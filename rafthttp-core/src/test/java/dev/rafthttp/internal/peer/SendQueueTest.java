@@ -269,9 +269,9 @@ class SendQueueTest {
     @Test
     void shouldWaitForRoomInOrderWhenToldTo() {
         SendQueue queue = new SendQueue(1, 100 * KIB, false);
-        assertThat(offerWhenRoom(queue, app(1)) == RaftCallback.TAKEN).isTrue();
-        CompletableFuture<Void> second = offerWhenRoom(queue, app(2)).toCompletableFuture();
-        CompletableFuture<Void> third = offerWhenRoom(queue, app(3)).toCompletableFuture();
+        assertThat(offerWithBackpressure(queue, app(1)) == RaftCallback.TAKEN).isTrue();
+        CompletableFuture<Void> second = offerWithBackpressure(queue, app(2)).toCompletableFuture();
+        CompletableFuture<Void> third = offerWithBackpressure(queue, app(3)).toCompletableFuture();
         assertThat(queue.waiting()).isEqualTo(2);
 
         assertThat(queue.poll()).isEqualTo(app(1));
@@ -287,8 +287,8 @@ class SendQueueTest {
         assertThat(queue.waiting()).isZero();
     }
 
-    private static CompletionStage<Void> offerWhenRoom(SendQueue queue, Message message) {
-        return queue.offerWhenRoom(message, message.getSerializedSize(), MessageClass.BULK);
+    private static CompletionStage<Void> offerWithBackpressure(SendQueue queue, Message message) {
+        return queue.offerWithBackpressure(message, message.getSerializedSize(), MessageClass.BULK);
     }
 
     @Test
@@ -302,7 +302,7 @@ class SendQueueTest {
             sent.add(threads.submit(() -> {
                 int count = 0;
                 while (count < each && System.nanoTime() < until) {
-                    queue.offerWhenRoom(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT)
+                    queue.offerWithBackpressure(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT)
                             .toCompletableFuture()
                             .join();
                     count++;
@@ -364,10 +364,10 @@ class SendQueueTest {
     void shouldTakeAnUrgentMessageAtOnceWhenBulkWaitsForRoom() {
         SendQueue queue = new SendQueue(100, 100 * KIB, true);
         offer(queue, LARGE);
-        CompletionStage<Void> bulk = queue.offerWhenRoom(LARGE, LARGE.getSerializedSize(), MessageClass.BULK);
+        CompletionStage<Void> bulk = queue.offerWithBackpressure(LARGE, LARGE.getSerializedSize(), MessageClass.BULK);
 
         CompletionStage<Void> urgent =
-                queue.offerWhenRoom(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT);
+                queue.offerWithBackpressure(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT);
 
         assertThat(urgent).isCompleted();
         assertThat(bulk).isNotDone();

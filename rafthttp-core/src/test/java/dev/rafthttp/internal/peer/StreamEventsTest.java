@@ -1,19 +1,19 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -27,14 +27,14 @@ import org.junit.jupiter.api.Test;
 class StreamEventsTest {
     private static final PeerUnreachableException CUT = new PeerUnreachableException("cut");
 
-    private final Surroundings surroundings = new Surroundings();
+    private final PeerFixture fixture = new PeerFixture();
     private final List<String> events = new CopyOnWriteArrayList<>();
     private volatile Runnable whileOpening = () -> {};
     private CompletableFuture<Void> readable = CompletableFuture.completedFuture(null);
     private final Peer peer = peer();
 
     private Peer peer() {
-        PeerEnvironment usual = surroundings.environment();
+        PeerEnvironment usual = fixture.environment();
         StreamCoupler coupler = new StreamCoupler() {
             @Override
             public void opened(MemberId peer, StreamType type, Direction direction) {
@@ -54,11 +54,11 @@ class StreamEventsTest {
         };
         PeerEnvironment environment = new PeerEnvironment(
                 usual.config(),
-                surroundings.raft,
-                surroundings.scheduler,
-                surroundings.executor,
+                fixture.raft,
+                fixture.scheduler,
+                fixture.executor,
                 new Random(1),
-                surroundings.metrics,
+                fixture.metrics,
                 coupler,
                 MemoryBudget.unlimited());
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
@@ -84,13 +84,13 @@ class StreamEventsTest {
         ByteBuffer frames = PeerBench.frames(heartbeat(1));
 
         assertThat(receiver.receive(frames)).isFalse();
-        assertThat(surroundings.raft.processed()).isEmpty();
+        assertThat(fixture.raft.processed()).isEmpty();
 
         readable.complete(null);
 
         assertThat(events).containsExactly("opened", "resumed");
         assertThat(receiver.receive(frames)).isTrue();
-        assertThat(surroundings.raft.processed()).hasSize(1);
+        assertThat(fixture.raft.processed()).hasSize(1);
     }
 
     @Test
@@ -120,7 +120,7 @@ class StreamEventsTest {
                 .hasMessage("the stream has been closed");
 
         assertThat(events).containsExactly("opened", "closed: cut");
-        assertThat(surroundings.raft.processed()).isEmpty();
+        assertThat(fixture.raft.processed()).isEmpty();
     }
 
     @Test

@@ -9,14 +9,14 @@ import static dev.rafthttp.internal.peer.PeerBench.msgAppFrames;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.Lane;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ class StreamReceiverTest {
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         bench.raft.onProcess(message -> {
             bench.raft.onProcess(each -> {});
-            bench.surroundings.executor.execute(bench.raft.room()::release);
+            bench.fixture.executor.execute(bench.raft.room()::release);
         });
 
         reader.read(frames(heartbeat(1), heartbeat(2)));
@@ -137,7 +137,7 @@ class StreamReceiverTest {
     /** In steps that are shorter than the peer's ticks. */
     private void advance(Duration time) {
         for (long left = time.toMillis(); left > 0; left -= 50) {
-            bench.surroundings.scheduler.advance(Duration.ofMillis(50));
+            bench.fixture.scheduler.advance(Duration.ofMillis(50));
         }
     }
 
@@ -269,7 +269,7 @@ class StreamReceiverTest {
         for (int i = 1; i <= 3; i++) {
             receiver.receive(ByteBuffer.allocate(10_000));
             assertThat(receiver.linkHeartbeats()).isEqualTo(i * 10_000);
-            bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+            bench.fixture.scheduler.advance(Duration.ofSeconds(1));
         }
     }
 

@@ -34,8 +34,8 @@ class StreamWriterAccountTest {
         stream.close(RESET);
 
         assertAccount(5, 3, 2);
-        assertThat(bench.surroundings.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
-        assertThat(bench.surroundings.metrics.count("sent", Lane.MESSAGE, MessageType.MsgHeartbeat))
+        assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
+        assertThat(bench.fixture.metrics.count("sent", Lane.MESSAGE, MessageType.MsgHeartbeat))
                 .isEqualTo(5);
     }
 
@@ -151,7 +151,7 @@ class StreamWriterAccountTest {
         sink.fail(new IOException("broken pipe"));
 
         assertAccount(3, 0, 2);
-        assertThat(bench.surroundings.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
+        assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
     }
 
     @Test
@@ -160,7 +160,7 @@ class StreamWriterAccountTest {
         writeFor(Duration.ofMillis(10), 1);
         writeFor(Duration.ofMillis(40), 2);
 
-        FollowerStatus status = bench.ledger.follower();
+        FollowerStatus status = bench.stats.follower();
         assertThat(status.successes()).isEqualTo(3);
         assertThat(status.failures()).isZero();
         assertThat(status.currentNanos()).isEqualTo(40_000_000);
@@ -175,7 +175,7 @@ class StreamWriterAccountTest {
 
         bench.send(heartbeat(1));
 
-        assertThat(bench.ledger.follower().successes()).isZero();
+        assertThat(bench.stats.follower().successes()).isZero();
     }
 
     @Test
@@ -188,8 +188,8 @@ class StreamWriterAccountTest {
 
         sink.fail(new IOException("broken pipe"));
 
-        assertThat(bench.ledger.follower().failures()).isEqualTo(2);
-        assertThat(bench.ledger.follower().successes()).isZero();
+        assertThat(bench.stats.follower().failures()).isEqualTo(2);
+        assertThat(bench.stats.follower().successes()).isZero();
     }
 
     @Test
@@ -200,19 +200,19 @@ class StreamWriterAccountTest {
 
         stream.close(RESET);
 
-        assertThat(bench.ledger.follower().successes()).isEqualTo(1);
-        assertThat(bench.ledger.follower().failures()).isZero();
+        assertThat(bench.stats.follower().successes()).isEqualTo(1);
+        assertThat(bench.stats.follower().failures()).isZero();
     }
 
     @Test
     void shouldMeasureTheRoundTripOfALinkHeartbeat() {
         OutboundStream stream = bench.attach(sink);
         writeLinkHeartbeat();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(7));
+        bench.fixture.scheduler.advance(Duration.ofMillis(7));
 
         stream.acknowledged(new Acknowledgement(0, 0, 1));
 
-        assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(7_000_000L);
+        assertThat(bench.fixture.metrics.roundTrips()).containsExactly(7_000_000L);
         assertThat(bench.writer.status().roundTripP50Nanos()).isEqualTo(7_000_000);
     }
 
@@ -226,7 +226,7 @@ class StreamWriterAccountTest {
         stream.acknowledged(new Acknowledgement(1, 0, 1));
         stream.acknowledged(new Acknowledgement(1, 0, 1));
 
-        assertThat(bench.surroundings.metrics.roundTrips()).hasSize(1);
+        assertThat(bench.fixture.metrics.roundTrips()).hasSize(1);
     }
 
     @Test
@@ -234,30 +234,30 @@ class StreamWriterAccountTest {
         OutboundStream stream = bench.attach(sink);
         writeLinkHeartbeat();
         writeLinkHeartbeat();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(100));
+        bench.fixture.scheduler.advance(Duration.ofMillis(100));
         stream.acknowledged(new Acknowledgement(0, 0, 1));
-        bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+        bench.fixture.scheduler.advance(Duration.ofMillis(500));
         stream.acknowledged(new Acknowledgement(0, 0, 2));
 
-        assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(600_000_000L, 600_000_000L);
+        assertThat(bench.fixture.metrics.roundTrips()).containsExactly(600_000_000L, 600_000_000L);
     }
 
     @Test
     void shouldMeasureTheRoundTripOfAMessageWhenMessagesFlow() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
-        bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+        bench.fixture.scheduler.advance(Duration.ofMillis(500));
         bench.send(heartbeat(2));
         bench.writer.tick(true);
-        bench.surroundings.scheduler.advance(Duration.ofMillis(3));
+        bench.fixture.scheduler.advance(Duration.ofMillis(3));
 
         // This one was on its way already.
         stream.acknowledged(new Acknowledgement(1, 0, 0));
-        assertThat(bench.surroundings.metrics.roundTrips()).isEmpty();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(4));
+        assertThat(bench.fixture.metrics.roundTrips()).isEmpty();
+        bench.fixture.scheduler.advance(Duration.ofMillis(4));
         stream.acknowledged(new Acknowledgement(2, 0, 1));
 
-        assertThat(bench.surroundings.metrics.roundTrips()).containsExactly(7_000_000L);
+        assertThat(bench.fixture.metrics.roundTrips()).containsExactly(7_000_000L);
     }
 
     @Test
@@ -267,14 +267,14 @@ class StreamWriterAccountTest {
         for (int round = 1; round <= 60; round++) {
             bench.send(heartbeat(round));
             writeLinkHeartbeat();
-            bench.surroundings.scheduler.advance(Duration.ofMillis(7));
+            bench.fixture.scheduler.advance(Duration.ofMillis(7));
             int refused = round < 20 ? 0 : 1;
             stream.acknowledged(new Acknowledgement(round - refused, refused, round));
-            bench.ledger.judge();
+            bench.stats.evaluate();
         }
 
-        assertThat(bench.surroundings.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
-        assertThat(bench.ledger.link().orElseThrow().slow()).isFalse();
+        assertThat(bench.fixture.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
+        assertThat(bench.stats.link().orElseThrow().slow()).isFalse();
     }
 
     @Test
@@ -283,15 +283,15 @@ class StreamWriterAccountTest {
         writeLinkHeartbeat();
         full.acknowledged(new Acknowledgement(0, 0, 1));
         bench.attach(new ScriptedSink());
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
 
         for (int i = 0; i < 5; i++) {
-            bench.surroundings.scheduler.advance(Duration.ofMillis(500));
-            bench.ledger.probed(new ProbeStatus(true, 9_000_000, 0));
-            bench.ledger.judge();
+            bench.fixture.scheduler.advance(Duration.ofMillis(500));
+            bench.stats.probed(new ProbeStatus(true, 9_000_000, 0));
+            bench.stats.evaluate();
         }
 
-        assertThat(bench.ledger.link().orElseThrow().delayNanos()).isEqualTo(9_000_000);
+        assertThat(bench.stats.link().orElseThrow().delayNanos()).isEqualTo(9_000_000);
     }
 
     @ParameterizedTest
@@ -313,7 +313,7 @@ class StreamWriterAccountTest {
 
     private void writeLinkHeartbeat() {
         int before = sink.writes().size();
-        bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+        bench.fixture.scheduler.advance(Duration.ofMillis(500));
         bench.writer.tick(true);
         assertThat(sink.writes()).hasSize(before + 1);
     }
@@ -329,7 +329,7 @@ class StreamWriterAccountTest {
             }
             sink.succeed();
         }
-        bench.surroundings.scheduler.advance(time);
+        bench.fixture.scheduler.advance(time);
         sink.succeed();
         bench.rest();
     }

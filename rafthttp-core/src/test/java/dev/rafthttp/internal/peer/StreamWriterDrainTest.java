@@ -7,8 +7,8 @@ import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static dev.rafthttp.internal.peer.WriterBench.framesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,20 +30,20 @@ class StreamWriterDrainTest {
         bench.offer(heartbeat(1));
 
         assertWritten(sink, heartbeat(1));
-        assertThat(bench.surroundings.executor.pending()).isZero();
+        assertThat(bench.fixture.executor.pending()).isZero();
     }
 
     @Test
     void shouldGatherABatchForTheExecutorWhenTheLaneWroteAMomentAgo() {
         bench.attach(sink);
         bench.offer(heartbeat(1));
-        bench.surroundings.scheduler.advance(49_999);
+        bench.fixture.scheduler.advance(49_999);
 
         bench.offer(heartbeat(2));
         bench.offer(heartbeat(3));
         assertWritten(sink, heartbeat(1));
-        assertThat(bench.surroundings.executor.pending()).isEqualTo(1);
-        bench.surroundings.executor.runAll();
+        assertThat(bench.fixture.executor.pending()).isEqualTo(1);
+        bench.fixture.executor.runAll();
 
         assertWritten(sink, heartbeat(1), heartbeat(2), heartbeat(3));
         assertThat(sink.writes()).hasSize(2);
@@ -53,12 +53,12 @@ class StreamWriterDrainTest {
     void shouldWriteOnTheSendersThreadAgainWhenTheLaneHasRested() {
         bench.attach(sink);
         bench.offer(heartbeat(1));
-        bench.surroundings.scheduler.advance(50_000);
+        bench.fixture.scheduler.advance(50_000);
 
         bench.offer(heartbeat(2));
 
         assertWritten(sink, heartbeat(1), heartbeat(2));
-        assertThat(bench.surroundings.executor.pending()).isZero();
+        assertThat(bench.fixture.executor.pending()).isZero();
     }
 
     @Test
@@ -71,7 +71,7 @@ class StreamWriterDrainTest {
 
         assertThat(sink.writes()).hasSize(1);
         assertThat(bench.queue.messages()).isEqualTo(2);
-        assertThat(bench.surroundings.executor.pending()).isZero();
+        assertThat(bench.fixture.executor.pending()).isZero();
     }
 
     @Test
@@ -97,7 +97,7 @@ class StreamWriterDrainTest {
         sink.completeAtOnce().succeed();
 
         assertWritten(sink, backlog.subList(0, 2));
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
         assertWritten(sink, backlog);
     }
 
@@ -109,7 +109,7 @@ class StreamWriterDrainTest {
 
         assertThat(sink.writes()).hasSize(4);
         assertWritten(sink, backlog.subList(0, 4));
-        assertThat(bench.surroundings.executor.pending()).isEqualTo(1);
+        assertThat(bench.fixture.executor.pending()).isEqualTo(1);
     }
 
     @Test
@@ -117,7 +117,7 @@ class StreamWriterDrainTest {
         List<Message> backlog = backlogOfBatches(10);
         bench.writer.attach(sink, new MessageEncoder(), true);
 
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
 
         assertWritten(sink, backlog);
         assertThat(bench.queue.messages()).isZero();
@@ -134,8 +134,8 @@ class StreamWriterDrainTest {
         bench.writer.attach(newer, new MessageEncoder(), true);
 
         assertWritten(newer, backlog.subList(0, 4));
-        assertThat(bench.surroundings.executor.pending()).isEqualTo(1);
-        bench.surroundings.executor.runAll();
+        assertThat(bench.fixture.executor.pending()).isEqualTo(1);
+        bench.fixture.executor.runAll();
         assertWritten(newer, backlog);
     }
 
@@ -144,7 +144,7 @@ class StreamWriterDrainTest {
         bench.attach(sink);
 
         bench.offer(proposal(1, 1 << 20));
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
 
         assertWritten(sink, proposal(1, 1 << 20));
         assertThat(sink.writes()).hasSizeGreaterThan(4).allMatch(bytes -> bytes <= 128 << 10);
@@ -181,7 +181,7 @@ class StreamWriterDrainTest {
         bench.attach(sink);
         bench.send(heartbeat(1));
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(497));
+        bench.fixture.scheduler.advance(Duration.ofMillis(497));
         bench.writer.tick(true);
         assertThat(framesIn(sink).linkHeartbeats()).isZero();
         bench.rest();
@@ -199,7 +199,7 @@ class StreamWriterDrainTest {
 
         for (int i = 1; i <= 14; i++) {
             bench.send(heartbeat(i));
-            bench.surroundings.scheduler.advance(Duration.ofMillis(98));
+            bench.fixture.scheduler.advance(Duration.ofMillis(98));
             bench.writer.tick(true);
             bench.rest();
         }
@@ -212,7 +212,7 @@ class StreamWriterDrainTest {
         bench.attach(sink.completeWhenTold(), false);
         bench.send(heartbeat(1));
 
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(4));
+        bench.fixture.scheduler.advance(Duration.ofSeconds(4));
         bench.writer.tick(true);
         assertThat(sink.writes()).hasSize(1);
         sink.completeAtOnce().succeed();
@@ -222,7 +222,7 @@ class StreamWriterDrainTest {
 
     @Test
     void shouldWriteNoLinkHeartbeatWhenNoStreamIsAttached() {
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(1));
+        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
         bench.writer.tick(true);
 
         bench.attach(sink);

@@ -6,12 +6,12 @@ import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.fixture.RecordingStats.Drop;
+import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.fixture.RecordingLedger.Drop;
-import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.time.Duration;
@@ -149,7 +149,7 @@ class StreamWriterPhaseTest {
         ScriptedSink newest = new ScriptedSink();
 
         bench.writer.attach(newest, new MessageEncoder(), true);
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
 
         assertThat(newer.closeCause()).hasMessage("replaced by a newer stream of the same kind");
         assertThat(newer.writes()).isEmpty();
@@ -160,7 +160,7 @@ class StreamWriterPhaseTest {
     @Test
     void shouldNotCloseTheStreamItAttachesWhenTheLaneAdoptsItMeanwhile() {
         giveTheLaneToTheExecutor();
-        newer.onClose(bench.surroundings.executor::runAll);
+        newer.onClose(bench.fixture.executor::runAll);
         bench.writer.attach(newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
 
@@ -176,7 +176,7 @@ class StreamWriterPhaseTest {
         OutboundStream stillborn = bench.writer.attach(newer, new MessageEncoder(), true);
         stillborn.close(RESET);
 
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
         bench.rest();
         ScriptedSink newest = new ScriptedSink();
         bench.attach(newest);
@@ -238,7 +238,7 @@ class StreamWriterPhaseTest {
         bench.writer.attach(newer, new MessageEncoder(), true);
 
         bench.writer.close(DropReason.CLOSED, REMOVED);
-        bench.surroundings.executor.runAll();
+        bench.fixture.executor.runAll();
 
         assertThat(newer.closeCause()).isSameAs(REMOVED);
         assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
@@ -248,7 +248,7 @@ class StreamWriterPhaseTest {
     void shouldCutTheStreamWhenNothingIsAcknowledgedForTheTimeout() {
         bench.attach(sink);
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1498));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1498));
         bench.writer.tick(true);
         assertThat(bench.writer.isAttached()).isTrue();
         bench.rest();
@@ -263,7 +263,7 @@ class StreamWriterPhaseTest {
         bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
 
-        bench.surroundings.scheduler.advance(Duration.ofMillis(1500));
+        bench.fixture.scheduler.advance(Duration.ofMillis(1500));
         bench.writer.tick(true);
 
         assertThat(sink.isWriting()).isFalse();
@@ -276,7 +276,7 @@ class StreamWriterPhaseTest {
         OutboundStream stream = bench.attach(sink);
 
         for (int i = 0; i < 20; i++) {
-            bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+            bench.fixture.scheduler.advance(Duration.ofMillis(500));
             stream.acknowledged(new Acknowledgement(0, 0, 0));
             bench.writer.tick(true);
         }
@@ -289,7 +289,7 @@ class StreamWriterPhaseTest {
         bench.attach(sink, false);
 
         for (int i = 0; i < 120; i++) {
-            bench.surroundings.scheduler.advance(Duration.ofMillis(500));
+            bench.fixture.scheduler.advance(Duration.ofMillis(500));
             bench.writer.tick(true);
         }
 
@@ -326,7 +326,7 @@ class StreamWriterPhaseTest {
         bench.attach(sink);
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
-        assertThat(bench.surroundings.executor.pending()).isEqualTo(1);
+        assertThat(bench.fixture.executor.pending()).isEqualTo(1);
     }
 
     @Test
@@ -342,7 +342,7 @@ class StreamWriterPhaseTest {
         bench.rest();
         bench.offer(heartbeat(3));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
-        assertThat(stream.answerEnded()).isTrue();
+        assertThat(stream.responseEnded()).isTrue();
         bench.attach(newer);
 
         assertWritten(sink, heartbeat(1));
@@ -351,7 +351,7 @@ class StreamWriterPhaseTest {
         assertThat(bench.events).containsExactly("attached", "finished", "attached");
         assertThat(bench.drops).isEmpty();
         assertThat(bench.account().inDoubt()).isZero();
-        assertThat(bench.surroundings.raft.unreachable()).isEmpty();
+        assertThat(bench.fixture.raft.unreachable()).isEmpty();
     }
 
     @Test
@@ -360,7 +360,7 @@ class StreamWriterPhaseTest {
         bench.send(heartbeat(1));
         stream.finish();
 
-        bench.surroundings.scheduler.advance(Duration.ofSeconds(10));
+        bench.fixture.scheduler.advance(Duration.ofSeconds(10));
         bench.writer.tick(true);
 
         assertThat(sink.closeCause()).hasMessageStartingWith("no acknowledgement for ");
@@ -372,7 +372,7 @@ class StreamWriterPhaseTest {
     void shouldNotTakeTheEndOfAResponseForItsOwnWhenTheStreamIsNotFinished() {
         OutboundStream stream = bench.attach(sink);
 
-        assertThat(stream.answerEnded()).isFalse();
+        assertThat(stream.responseEnded()).isFalse();
         assertThat(bench.writer.isAttached()).isTrue();
     }
 
@@ -403,7 +403,7 @@ class StreamWriterPhaseTest {
         pulled.writer.finish();
         pulled.offer(heartbeat(1));
 
-        pulled.surroundings.scheduler.advance(Duration.ofSeconds(3));
+        pulled.fixture.scheduler.advance(Duration.ofSeconds(3));
         pulled.writer.tick(true);
 
         assertThat(pulled.writer.isUsable()).isFalse();

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.fixture.RecordingLedger.Drop;
+import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class StreamWriterPullTest {
 
     private void tickFor(Duration time) {
         for (long ticks = time.dividedBy(TICK); ticks > 0; ticks--) {
-            bench.surroundings.scheduler.advance(TICK);
+            bench.fixture.scheduler.advance(TICK);
             bench.writer.tick(true);
         }
     }

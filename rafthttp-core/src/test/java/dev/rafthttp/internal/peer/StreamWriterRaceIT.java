@@ -2,21 +2,21 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.fixture.RecordingLedger;
+import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CyclicBarrier;
@@ -111,8 +111,8 @@ class StreamWriterRaceIT {
                 new SendQueue(4096, 64 << 20, true),
                 TransportConfig.builder(new MemberId(1), new ClusterId(1)).build(),
                 scheduler,
-                Drainers.ofProcessors(Runnable::run, scheduler.nanoTime()),
-                new RecordingLedger(new RecordingCallback(), TransportMetrics.NONE, scheduler, Runnable::run) {
+                WriteScheduler.ofProcessors(Runnable::run, scheduler.nanoTime()),
+                new RecordingStats(new RecordingCallback(), TransportListener.NONE, scheduler, Runnable::run) {
                     @Override
                     public void failed(StreamType type, Throwable cause) {
                         throw new AssertionError(cause);

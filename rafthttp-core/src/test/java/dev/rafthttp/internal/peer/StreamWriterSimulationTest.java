@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.fixture.RecordingLedger.Drop;
+import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Seed;
@@ -95,8 +95,8 @@ class StreamWriterSimulationTest {
                 case 3 -> dialInVain();
                 case 4 -> hangOrGoOn();
                 case 5 -> bench.writer.tick(true);
-                case 6, 7, 8 -> bench.surroundings.scheduler.advance(random.nextLong(100_000));
-                case 9 -> bench.surroundings.scheduler.advance(random.nextLong(600_000_000));
+                case 6, 7, 8 -> bench.fixture.scheduler.advance(random.nextLong(100_000));
+                case 9 -> bench.fixture.scheduler.advance(random.nextLong(600_000_000));
                 case 10, 11, 12, 13 -> runATask();
                 case 14, 15, 16, 17, 18, 19 -> completeWrite();
                 case 20 -> acknowledge();
@@ -186,8 +186,8 @@ class StreamWriterSimulationTest {
         }
 
         private void runATask() {
-            if (bench.surroundings.executor.pending() > 0) {
-                bench.surroundings.executor.runNext();
+            if (bench.fixture.executor.pending() > 0) {
+                bench.fixture.executor.runNext();
             }
         }
 
@@ -196,15 +196,15 @@ class StreamWriterSimulationTest {
             while (sinks.stream().anyMatch(ScriptedSink::isWriting)) {
                 completeWrite();
             }
-            bench.surroundings.executor.runAll();
+            bench.fixture.executor.runAll();
             bench.rest();
             attach(new ScriptedSink(), true);
-            bench.surroundings.executor.runAll();
+            bench.fixture.executor.runAll();
             assertThat(bench.queue.messages())
                     .as("messages that wait though a stream is attached")
                     .isZero();
             bench.writer.close(DropReason.CLOSED, new PeerUnreachableException("closed"));
-            bench.surroundings.executor.runAll();
+            bench.fixture.executor.runAll();
         }
 
         void assertBounds() {

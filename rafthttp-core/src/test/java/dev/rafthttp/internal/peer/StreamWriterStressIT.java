@@ -4,33 +4,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.stats.PeerLedger;
-import dev.rafthttp.internal.stats.RaftReports;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
-import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -64,7 +64,7 @@ class StreamWriterStressIT {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final ExecutorService network = Executors.newFixedThreadPool(2);
     private final SystemScheduler scheduler = new SystemScheduler("stress-scheduler");
-    private final Ledger ledger = new Ledger(scheduler);
+    private final Ledger stats = new Ledger(scheduler);
     private final SendQueue queue = new SendQueue(4096, 64 << 20, true);
     private final StreamWriter writer = new StreamWriter(
             StreamType.MESSAGE,
@@ -72,8 +72,8 @@ class StreamWriterStressIT {
             queue,
             TransportConfig.builder(new MemberId(1), new ClusterId(1)).build(),
             scheduler,
-            Drainers.ofProcessors(threads, scheduler.nanoTime()),
-            ledger);
+            WriteScheduler.ofProcessors(threads, scheduler.nanoTime()),
+            stats);
 
     @AfterEach
     void stop() {
@@ -115,8 +115,8 @@ class StreamWriterStressIT {
         writer.close(DropReason.CLOSED, new PeerUnreachableException("the test is over"));
         await().atMost(PATIENCE).until(() -> !writer.isUsable() && isSettled());
 
-        ledger.assertEveryMessageAccountedFor(SENDERS * MESSAGES_A_SENDER);
-        assertThat(ledger.count(Fate.WRITTEN)).as("messages written").isPositive();
+        stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_A_SENDER);
+        assertThat(stats.count(Fate.WRITTEN)).as("messages written").isPositive();
         assertThat(queue.bytes()).as("bytes queued").isZero();
     }
 
@@ -146,10 +146,10 @@ class StreamWriterStressIT {
             int sent = Arrays.stream(next).sum();
             await().atMost(PATIENCE)
                     .pollInterval(Duration.ofNanos(50_000))
-                    .until(() -> ledger.count(Fate.WRITTEN) == sent);
+                    .until(() -> stats.count(Fate.WRITTEN) == sent);
         }
 
-        assertThat(ledger.violations).isEmpty();
+        assertThat(stats.violations).isEmpty();
         assertThat(writer.status().sent()).isEqualTo(Arrays.stream(next).sum());
     }
 
@@ -167,7 +167,7 @@ class StreamWriterStressIT {
         }
         Message built = message.build();
         if (!writer.offer(built, built.getSerializedSize(), urgent ? MessageClass.URGENT : MessageClass.BULK)) {
-            ledger.settle(built, Fate.REJECTED);
+            stats.settle(built, Fate.REJECTED);
             Thread.yield();
         }
     }
@@ -180,7 +180,7 @@ class StreamWriterStressIT {
                 attach(new RandomSink(random.split(), 200));
             }
             case 4 -> {
-                RandomSink sink = ledger.lastSink;
+                RandomSink sink = stats.lastSink;
                 OutboundStream stream = sink == null ? null : sink.stream;
                 if (stream != null) {
                     stream.close(new IOException("connection reset"));
@@ -200,7 +200,7 @@ class StreamWriterStressIT {
     }
 
     private void attach(RandomSink sink) {
-        ledger.lastSink = sink;
+        stats.lastSink = sink;
         sink.stream = writer.attach(sink, new MessageEncoder(), true);
     }
 
@@ -217,7 +217,7 @@ class StreamWriterStressIT {
     }
 
     /** Records the fate of each message, and everything that is wrong. */
-    private static final class Ledger extends PeerLedger {
+    private static final class Ledger extends PeerStats {
         private final AtomicIntegerArray fates = new AtomicIntegerArray(SENDERS * MESSAGES_A_SENDER);
         private final AtomicIntegerArray counts = new AtomicIntegerArray(Fate.values().length);
         private final Queue<String> violations = new ConcurrentLinkedQueue<>();
@@ -232,7 +232,7 @@ class StreamWriterStressIT {
                     new MemberId(2),
                     List::of,
                     Dialect.PUSH,
-                    TransportMetrics.NONE,
+                    TransportListener.NONE,
                     StreamCoupler.NONE,
                     new RaftReports(new RecordingCallback(), Runnable::run, scheduler),
                     scheduler);
@@ -327,7 +327,7 @@ class StreamWriterStressIT {
             Throwable failure;
             synchronized (this) {
                 if (underWay != null) {
-                    ledger.violations.add("two writes at a time");
+                    stats.violations.add("two writes at a time");
                 }
                 failure = closeCause;
                 if (failure == null) {
@@ -388,7 +388,7 @@ class StreamWriterStressIT {
         @Override
         public boolean message(Message message, int encodedBytes) {
             delivered++;
-            ledger.written(message);
+            stats.written(message);
             return true;
         }
 

@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingStats;
+import dev.rafthttp.fixture.RecordingStats.Drop;
+import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.fixture.RecordingLedger;
-import dev.rafthttp.fixture.RecordingLedger.Drop;
-import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.fixture.Surroundings;
-import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -27,8 +27,8 @@ public final class WriterBench {
     /** A time after which a lane no longer counts as busy. */
     public static final Duration REST = Duration.ofMillis(1);
 
-    public final Surroundings surroundings = new Surroundings();
-    public final RecordingLedger ledger;
+    public final PeerFixture fixture = new PeerFixture();
+    public final RecordingStats stats;
     public final SendQueue queue;
     public final StreamWriter writer;
     public final List<String> events;
@@ -47,18 +47,18 @@ public final class WriterBench {
         this(
                 changes,
                 dialled,
-                around -> new RecordingLedger(around.raft, around.metrics, around.scheduler, Runnable::run));
+                around -> new RecordingStats(around.raft, around.metrics, around.scheduler, Runnable::run));
     }
 
-    /** @param ledgers make the ledger */
+    /** @param statsOf make the stats */
     public WriterBench(
             UnaryOperator<TransportConfig.Builder> changes,
             boolean dialled,
-            Function<Surroundings, RecordingLedger> ledgers) {
-        ledger = ledgers.apply(surroundings);
-        events = ledger.events;
-        drops = ledger.drops;
-        PeerEnvironment environment = surroundings.environment(changes);
+            Function<PeerFixture, RecordingStats> statsOf) {
+        stats = statsOf.apply(fixture);
+        events = stats.events;
+        drops = stats.drops;
+        PeerEnvironment environment = fixture.environment(changes);
         TransportConfig config = environment.config();
         queue = new SendQueue(config.queueMessages(), config.queueBytes(), true);
         writer = new StreamWriter(
@@ -67,13 +67,13 @@ public final class WriterBench {
                 queue,
                 environment.config(),
                 environment.scheduler(),
-                environment.drainers(),
-                ledger);
+                environment.writeScheduler(),
+                stats);
     }
 
     /** The lane's counts. */
     public LaneStatus account() {
-        return ledger.counts(Lane.MESSAGE);
+        return stats.counts(Lane.MESSAGE);
     }
 
     /** Attaches an acknowledged stream, and lets the lane rest. */
@@ -88,7 +88,7 @@ public final class WriterBench {
     }
 
     public void rest() {
-        surroundings.scheduler.advance(REST);
+        fixture.scheduler.advance(REST);
     }
 
     public boolean offer(Message message) {

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.protocol;
 
-import dev.rafthttp.internal.util.UrlHost;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.util.PeerUrls;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.ClusterId;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.net.URI;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.RecordingMetrics;
+import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.VirtualScheduler;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ActivityTest {
     private final VirtualScheduler clock = new VirtualScheduler();
-    private final RecordingMetrics metrics = new RecordingMetrics();
+    private final RecordingListener metrics = new RecordingListener();
     private final Activity activity = new Activity(clock, metrics);
 
     @Test

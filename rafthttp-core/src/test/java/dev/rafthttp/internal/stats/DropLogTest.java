@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;

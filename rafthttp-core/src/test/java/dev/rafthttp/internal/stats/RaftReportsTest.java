@@ -2,9 +2,9 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.fixture.Surroundings;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.PeerFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -14,10 +14,10 @@ class RaftReportsTest {
     private static final MemberId A = new MemberId(2);
     private static final MemberId B = new MemberId(3);
 
-    private final Surroundings surroundings = new Surroundings();
+    private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
     private boolean hasNoThread;
-    private final RaftReports reports = new RaftReports(surroundings.raft, this::execute, surroundings.scheduler);
+    private final RaftReports reports = new RaftReports(fixture.raft, this::execute, fixture.scheduler);
 
     private void execute(Runnable task) {
         if (hasNoThread) {
@@ -34,7 +34,7 @@ class RaftReportsTest {
 
         assertThat(tasks).hasSize(1);
         tasks.get(0).run();
-        assertThat(surroundings.raft.unreachable()).isEqualTo(peers);
+        assertThat(fixture.raft.unreachable()).isEqualTo(peers);
     }
 
     @Test
@@ -45,7 +45,7 @@ class RaftReportsTest {
         reports.unreachable(B);
         tasks.remove(0).run();
 
-        assertThat(surroundings.raft.unreachable()).containsExactly(A, B);
+        assertThat(fixture.raft.unreachable()).containsExactly(A, B);
     }
 
     @Test
@@ -57,7 +57,7 @@ class RaftReportsTest {
         reports.unreachable(B);
 
         tasks.remove(0).run();
-        assertThat(surroundings.raft.unreachable()).containsExactly(A, B);
+        assertThat(fixture.raft.unreachable()).containsExactly(A, B);
     }
 
     @Test
@@ -67,7 +67,7 @@ class RaftReportsTest {
 
         tasks.get(1).run();
 
-        assertThat(surroundings.raft.snapshots()).hasSize(1);
-        assertThat(surroundings.raft.unreachable()).isEmpty();
+        assertThat(fixture.raft.snapshots()).hasSize(1);
+        assertThat(fixture.raft.unreachable()).isEmpty();
     }
 }

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.store;
 
-import dev.rafthttp.FolderInUseException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.rafthttp.FolderInUseException;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.tls.AllowedPeers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.tls.AllowedPeers;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

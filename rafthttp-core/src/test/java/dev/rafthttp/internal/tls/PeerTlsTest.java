@@ -1,18 +1,18 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.tls.TlsProtocol;
-import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.MemberBinding;
-import dev.rafthttp.tls.AllowedPeers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestCa.Issued;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.tls.AllowedPeers;
+import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsProtocol;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,7 +126,7 @@ class PeerTlsTest {
         PeerTls tls = files(issued.keyPem(), "nothing", ca.pem().substring(0, 100));
 
         assertThat(TlsMaterial.errorsIn(tls))
-                .extracting(TlsMistake::file, TlsMistake::path, TlsMistake::problem)
+                .extracting(TlsValidationError::file, TlsValidationError::path, TlsValidationError::problem)
                 .containsExactly(
                         tuple(TlsFile.CERTIFICATE, tls.certFile(), "holds no certificate"),
                         tuple(TlsFile.KEY, tls.keyFile(), "is not PEM: there is no \"-----BEGIN\" in it"),
@@ -185,7 +185,7 @@ class PeerTlsTest {
     private void assertProblem(String key, String problem) throws IOException {
         PeerTls tls = files(issued.certificatePem(), key, ca.pem());
 
-        List<TlsMistake> errors = TlsMaterial.errorsIn(tls);
+        List<TlsValidationError> errors = TlsMaterial.errorsIn(tls);
 
         assertThat(errors).singleElement().satisfies(error -> {
             assertThat(error.file()).isEqualTo(TlsFile.KEY);
@@ -207,7 +207,7 @@ class PeerTlsTest {
         Path large = write("large.pem", "x".repeat((1 << 20) + 1));
 
         assertThat(TlsMaterial.errorsIn(PeerTls.of(folder, large)))
-                .extracting(TlsMistake::problem)
+                .extracting(TlsValidationError::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),
                         problem -> assertThat(problem).isEqualTo("has more than 1048576 bytes"));
@@ -226,7 +226,7 @@ class PeerTlsTest {
                         Optional.empty(),
                         MemberBinding.BY_HOST,
                         TlsProtocol.ANY,
-                        PeerTls.USUAL_RENEWAL))
+                        PeerTls.DEFAULT_RENEWAL))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("there is no trusted CA file");
     }

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.tls.PeerTls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.tls.PeerTls;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,11 +33,11 @@ class RevokedCertificatesTest {
         return text.toString().getBytes(StandardCharsets.US_ASCII);
     }
 
-    private RevokedCertificates read(byte[] content) throws UnusableException {
+    private RevokedCertificates read(byte[] content) throws InvalidPemException {
         return RevokedCertificates.read(content, List.of(ca.certificate()));
     }
 
-    private void assertOnlyOneIsRevoked(byte[] content) throws UnusableException {
+    private void assertOnlyOneIsRevoked(byte[] content) throws InvalidPemException {
         RevokedCertificates revoked = read(content);
 
         assertThat(revoked.refusal(one)).isPresent();
@@ -92,7 +92,7 @@ class RevokedCertificatesTest {
     private void assertProblem(byte[] content, String problem) {
         assertThatThrownBy(() -> read(content))
                 .isInstanceOfSatisfying(
-                        UnusableException.class, e -> assertThat(e.problem()).startsWith(problem));
+                        InvalidPemException.class, e -> assertThat(e.problem()).startsWith(problem));
     }
 
     @Test

@@ -18,7 +18,7 @@ public class TlsFilesFuzzTest {
 
     /** Reads something of a file. */
     private interface Reading {
-        Object of(byte[] content) throws UnusableException;
+        Object of(byte[] content) throws InvalidPemException;
     }
 
     /** Jazzer's entry. */
@@ -41,7 +41,7 @@ public class TlsFilesFuzzTest {
     private static void read(byte[] content, Reading reading) {
         try {
             assertThat(reading.of(content)).isNotNull();
-        } catch (UnusableException documented) {
+        } catch (InvalidPemException documented) {
             assertThat(documented.problem()).isNotBlank();
         }
     }

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.tls.TlsVersion;
-import dev.rafthttp.tls.TlsProtocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsVersion;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.util;
 
-import dev.rafthttp.internal.tls.TlsMaterial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TrustedCa;
+import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

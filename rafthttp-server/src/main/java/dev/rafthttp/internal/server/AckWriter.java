@@ -1,16 +1,16 @@
 package dev.rafthttp.internal.server;
 
-import org.eclipse.jetty.util.thread.Invocable.InvocationType;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.StreamReceiver;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +47,7 @@ final class AckWriter implements Callback {
     private final long idleNanos;
     private final Consumer<IOException> onBroken;
 
-    /** Not zero until the response's head has been flushed, so that nothing is written before it. */
+    /** Not zero until the response's headers have been flushed, so that nothing is written before it. */
     private final AtomicInteger calls = new AtomicInteger(1);
 
     private volatile @Nullable Runnable finale;
@@ -94,7 +94,7 @@ final class AckWriter implements Callback {
         this.writtenNanos = clock.nanoTime();
     }
 
-    /** Begins to write. The response's head must have been flushed. Call once. */
+    /** Begins to write. The response's headers must have been flushed. Call once. */
     void start() {
         act(calls.get());
     }

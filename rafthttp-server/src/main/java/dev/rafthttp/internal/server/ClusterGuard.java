@@ -2,33 +2,33 @@ package dev.rafthttp.internal.server;
 
 import static dev.rafthttp.internal.util.LogText.quoted;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.internal.protocol.MessageRules;
-import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.spi.TransportMetrics;
-import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.peer.StreamOrigin;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.server.connector.ClientTrust;
-import dev.rafthttp.internal.server.connector.Visitors;
+import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import jakarta.servlet.AsyncContext;
@@ -49,7 +49,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides by a request's head whether its sender may talk to this member, and by a posted message whether the sender
+ * Decides by a request's headers whether its sender may talk to this member, and by a posted message whether the sender
  * may send it. The checks and their order are those of etcd's {@code checkClusterCompatibilityFromHeader} and of its
  * handlers. Its only state is the limits of its log. Any thread.
  */
@@ -64,7 +64,7 @@ final class ClusterGuard {
     private final RaftCallback callback;
     private final PeerRegistry registry;
     private final MessageRules rules;
-    private final TransportMetrics metrics;
+    private final TransportListener metrics;
 
     /** Decides which members the certificates of dialling peers may speak for. */
     private final MemberBinding binding;
@@ -200,8 +200,8 @@ final class ClusterGuard {
     }
 
     /** Refuses a peer that has too many connections; otherwise this one is the peer's from now on. */
-    void checkRoom(Peer peer, HttpServletRequest request) throws RefusedException {
-        if (!Visitors.isRoomFor(peer.id(), Exchanges.metaData(request))) {
+    void checkConnectionLimit(Peer peer, HttpServletRequest request) throws RefusedException {
+        if (!ConnectionLimiter.admit(peer.id(), Exchanges.metaData(request))) {
             throw new RefusedException(
                     Refusal.TOO_MANY_CONNECTIONS,
                     "member " + peer.id() + " uses all of its "
@@ -255,7 +255,7 @@ final class ClusterGuard {
      * Finds the sender of a post. Refuses one that is not a peer and does not become a remote, that has been removed, or that has
      * another member's certificate.
      *
-     * @return empty if the head does not name the sender
+     * @return empty if the headers do not name the sender
      */
     Optional<Peer> postSender(HttpServletRequest request) throws RefusedException {
         String header = request.getHeader(Protocol.SERVER_FROM);
@@ -296,27 +296,27 @@ final class ClusterGuard {
     }
 
     /**
-     * Refuses a message that was posted without a database, if it breaks a rule.
+     * Refuses a message that was posted without data, if it breaks a rule.
      *
-     * @param head the sender, if the head of the request names it; otherwise the message's {@code from} counts as the
+     * @param named the sender, if the headers of the request name it; otherwise the message's {@code from} counts as the
      *     sender
      * @return the peer that sent the message
      */
-    Peer checkMessage(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
-        Peer sender = senderOf(m, head, request);
+    Peer checkMessage(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
+        Peer sender = senderOf(m, named, request);
         return check(m, sender, rules.checkReceived(m, sender.id(), Lane.PIPELINE));
     }
 
-    /** Refuses a message that was posted with a database, if it breaks a rule; otherwise as {@link #checkMessage}. */
-    Peer checkSnapshot(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
-        Peer sender = senderOf(m, head, request);
+    /** Refuses a message that was posted with data, if it breaks a rule; otherwise as {@link #checkMessage}. */
+    Peer checkSnapshot(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
+        Peer sender = senderOf(m, named, request);
         return check(m, sender, rules.checkReceivedSnapshot(m, sender.id()));
     }
 
-    private Peer senderOf(Message m, Optional<Peer> head, HttpServletRequest request) throws RefusedException {
-        if (head.isPresent()) {
+    private Peer senderOf(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
+        if (named.isPresent()) {
             // Again, because the peer may have been moved, removed or revoked while the body arrived.
-            MemberId id = head.get().id();
+            MemberId id = named.get().id();
             checkTrusted(request);
             checkNotRemoved(id);
             Peer peer = registry.find(id).orElseThrow(() -> unknown(id));

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.spi.TransportListener;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -19,10 +19,10 @@ final class ErrorGuard extends HttpServlet {
 
     private final transient HttpServlet servlet;
     private final transient LogLimiter log;
-    private final transient TransportMetrics metrics;
+    private final transient TransportListener metrics;
 
     /** @param log shared by all servlets of a member */
-    ErrorGuard(HttpServlet servlet, LogLimiter log, TransportMetrics metrics) {
+    ErrorGuard(HttpServlet servlet, LogLimiter log, TransportListener metrics) {
         this.servlet = servlet;
         this.log = log;
         this.metrics = metrics;

@@ -12,16 +12,16 @@ import jakarta.servlet.http.HttpServletResponse;
  */
 final class GetServlet extends HttpServlet {
     private final transient ClusterGuard guard;
-    private final transient Answer reply;
+    private final transient Responder reply;
 
     /** Makes the response. Any thread. */
     @FunctionalInterface
-    interface Answer {
+    interface Responder {
         /** Sets the headers, and returns the body. */
         String to(HttpServletResponse response);
     }
 
-    GetServlet(ClusterGuard guard, Answer reply) {
+    GetServlet(ClusterGuard guard, Responder reply) {
         this.guard = guard;
         this.reply = reply;
     }

@@ -1,16 +1,16 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.server.connector.Visitors;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
 import jakarta.servlet.AsyncContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,7 +37,7 @@ final class InboundPushStream implements ContentReader.Sink {
     private final AckWriter acks;
     private final ContentReader reader;
 
-    /** Whether the response's head has been flushed. Nothing is taken before, because a message might end the stream. */
+    /** Whether the response's headers have been flushed. Nothing is taken before, because a message might end the stream. */
     private volatile boolean opened;
 
     InboundPushStream(
@@ -70,7 +70,7 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     /**
-     * Accepts the stream: asks for the body, and flushes the response's head. Any thread; does not block.
+     * Accepts the stream: asks for the body, and flushes the response's headers. Any thread; does not block.
      */
     void open() {
         // First, because the reader may reach the stream's end before this method returns.
@@ -126,7 +126,7 @@ final class InboundPushStream implements ContentReader.Sink {
     @Override
     public void failed(Throwable cause) {
         if (cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException) {
-            Visitors.unusable(request.getConnectionMetaData());
+            ConnectionLimiter.unusable(request.getConnectionMetaData());
         }
         // Jetty's messages describe its own state at length. The stack trace still has them.
         over(

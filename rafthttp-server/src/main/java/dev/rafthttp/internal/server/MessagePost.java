@@ -2,22 +2,22 @@ package dev.rafthttp.internal.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
-import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.LingeringClose;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Handover;
-import dev.rafthttp.internal.server.connector.Visitors;
+import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -46,14 +46,14 @@ final class MessagePost implements ContentReader.Sink {
     private final ConnectionMetaData connection;
     private final MemoryBudget.Charge charge;
     private final long announcedBytes;
-    private final BodyPace pace;
+    private final MinDataRate pace;
     private ByteString.Output body = ByteString.newOutput(INITIAL_BYTES);
 
     /** Takes the rest of the body after the post was refused before its end; null before. */
-    private @Nullable RestOfBody rest;
+    private @Nullable LingeringClose rest;
 
     /**
-     * @param sender the sender of the message, if the head of the request names it
+     * @param sender the sender of the message, if the headers of the request name it
      * @param charge closed at the end of the exchange
      * @param announcedBytes the length of the body; -1 if it is chunked
      */
@@ -72,7 +72,7 @@ final class MessagePost implements ContentReader.Sink {
         this.connection = connection;
         this.charge = charge;
         this.announcedBytes = announcedBytes;
-        this.pace = new BodyPace(environment.config().access(), environment.scheduler()::nanoTime);
+        this.pace = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
     }
 
     @Override
@@ -89,16 +89,16 @@ final class MessagePost implements ContentReader.Sink {
             ByteString.copyFrom(arrived).writeTo(body);
         } catch (RefusedException e) {
             refuseEarly(e);
-        } catch (NoRoomException e) {
+        } catch (MemoryLimitException e) {
             // Its sender has more posts under way than it may. If it could go on at once, reading them would take all
             // CPU time.
-            boolean isTooFast = Visitors.unusable(connection);
-            refuseEarly(noRoom(e));
+            boolean isTooFast = ConnectionLimiter.unusable(connection);
+            refuseEarly(outOfMemory(e));
             if (isTooFast) {
                 throw new IOException("the rest of a refused body is not read: its sender sends too much", e);
             }
         } catch (OutOfMemoryError e) {
-            refuseEarly(noRoom(e));
+            refuseEarly(outOfMemory(e));
         }
         return true;
     }
@@ -113,14 +113,14 @@ final class MessagePost implements ContentReader.Sink {
                 exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
     }
 
-    private static RefusedException noRoom(OutOfMemoryError cause) {
-        return noRoom(new NoRoomException(
+    private static RefusedException outOfMemory(OutOfMemoryError cause) {
+        return outOfMemory(new MemoryLimitException(
                 "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(),
                 cause));
     }
 
-    private static RefusedException noRoom(NoRoomException cause) {
-        return new RefusedException(Refusal.POST_NO_ROOM, cause.getMessage(), cause);
+    private static RefusedException outOfMemory(MemoryLimitException cause) {
+        return new RefusedException(Refusal.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
     }
 
     /**
@@ -185,7 +185,7 @@ final class MessagePost implements ContentReader.Sink {
         try {
             refuse(
                     cause instanceof OutOfMemoryError e
-                            ? noRoom(e)
+                            ? outOfMemory(e)
                             : new RefusedException(
                                     Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
         } catch (OutOfMemoryError e) {
@@ -207,9 +207,9 @@ final class MessagePost implements ContentReader.Sink {
             charge.cover(
                     encoded.size() + DecodedSize.of(Message.getDescriptor(), encoded, 0, limits.maxDecodedBytes()));
             return Message.parseFrom(encoded);
-        } catch (NoRoomException e) {
+        } catch (MemoryLimitException e) {
             body = ByteString.newOutput(0);
-            throw noRoom(e);
+            throw outOfMemory(e);
         } catch (FrameTooLargeException e) {
             unusable();
             throw new RefusedException(Refusal.POST_TOO_LARGE, e.getMessage(), e);
@@ -219,12 +219,12 @@ final class MessagePost implements ContentReader.Sink {
                     Refusal.POST_NO_MESSAGE, body.size() + " bytes that are no message: " + e.getMessage(), e);
         } catch (OutOfMemoryError e) {
             body = ByteString.newOutput(0);
-            throw noRoom(e);
+            throw outOfMemory(e);
         }
     }
 
     private void unusable() {
-        Visitors.unusable(connection);
+        ConnectionLimiter.unusable(connection);
     }
 
     private CompletionStage<Void> deliver(Message message) throws RefusedException {

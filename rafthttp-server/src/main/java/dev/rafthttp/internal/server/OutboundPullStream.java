@@ -1,16 +1,16 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
-import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.internal.peer.StreamSink;
+import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.spi.Reopening;
 import jakarta.servlet.AsyncContext;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**

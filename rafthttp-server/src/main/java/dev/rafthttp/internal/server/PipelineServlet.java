@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.util.FewThreads;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -25,7 +25,7 @@ final class PipelineServlet extends HttpServlet {
     PipelineServlet(PeerEnvironment environment, ClusterGuard guard) {
         this.environment = environment;
         this.guard = guard;
-        this.readers = new FewThreads(environment.executor(), 1);
+        this.readers = new LimitedExecutor(environment.executor(), 1);
     }
 
     @Override
@@ -40,7 +40,7 @@ final class PipelineServlet extends HttpServlet {
             guard.checkCluster(request);
             Optional<Peer> sender = guard.postSender(request);
             if (sender.isPresent()) {
-                guard.checkRoom(sender.get(), request);
+                guard.checkConnectionLimit(sender.get(), request);
             }
             ClusterGuard.checkNotEncoded(request);
             MessagePost.checkLength(request.getContentLengthLong(), config);

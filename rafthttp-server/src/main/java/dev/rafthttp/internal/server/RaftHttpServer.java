@@ -1,14 +1,14 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
+import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.CloseDeadline;
-import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.internal.server.connector.PeerConnectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftHttpServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHttpServer.class);
 
-    /** Answers are one line, or eight bytes per acknowledgement. */
+    /** Responses are one line, or eight bytes per acknowledgement. */
     private static final int OUTPUT_BUFFER_BYTES = 4 << 10;
 
     /** How long a connection for posts may stay open unused. */
@@ -65,7 +65,7 @@ public final class RaftHttpServer implements AutoCloseable {
     private final List<InetSocketAddress> addresses;
 
     private final PeerConnectors connectors;
-    private final AnswersUnderWay responses;
+    private final InFlightPosts responses;
     private volatile @Nullable Server jetty;
     private List<URI> bound = List.of();
     private List<URI> urls = List.of();
@@ -104,7 +104,7 @@ public final class RaftHttpServer implements AutoCloseable {
         this.clock = clock;
         this.addresses = List.copyOf(addresses);
         this.connectors = new PeerConnectors(http(), idleTimeout(config), config.access(), tls, clock::nanoTime);
-        this.responses = new AnswersUnderWay(handler());
+        this.responses = new InFlightPosts(handler());
     }
 
     /**

@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.TransportListener;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -26,11 +26,11 @@ public final class RaftServlets {
     private final HttpServlet pipeline;
     private final HttpServlet streams;
     private final HttpServlet snapshots;
-    private final MemberAnswers responses;
+    private final MemberEndpoints responses;
     private final LogLimiter errors;
-    private final TransportMetrics metrics;
+    private final TransportListener metrics;
 
-    /** Makes servlets that take no snapshots with databases, {@link SnapshotReceiver#NONE}. */
+    /** Makes servlets that take no snapshots with data, {@link SnapshotReceiver#NONE}. */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
         this(environment, registry, SnapshotReceiver.NONE, Optional.empty());
     }
@@ -38,7 +38,7 @@ public final class RaftServlets {
     /**
      * @param environment what the peers in the registry share
      * @param registry the peers whose streams and posts are accepted
-     * @param snapshotReceiver takes snapshots with their databases
+     * @param snapshotReceiver takes snapshots with their data
      * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
      */
     public RaftServlets(
@@ -50,7 +50,7 @@ public final class RaftServlets {
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
         this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
-        this.responses = new MemberAnswers(environment, registry);
+        this.responses = new MemberEndpoints(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
         this.metrics = environment.metrics();
     }

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.LingeringClose;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.server.connector.Visitors;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +14,7 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Lets a sender see that its request was refused, by reading the rest of the body; {@link RestOfBody} says why. The request is
+ * Lets a sender see that its request was refused, by reading the rest of the body; {@link LingeringClose} says why. The request is
  * broken off if the body has not ended when the time is over.
  */
 final class RefusedBody {
@@ -44,7 +44,7 @@ final class RefusedBody {
                 rest -> rest.readSlowly(body, environment.executor(), environment.scheduler()::schedule));
     }
 
-    private void refuse(HttpServletRequest request, RefusedException refused, Consumer<RestOfBody> read) {
+    private void refuse(HttpServletRequest request, RefusedException refused, Consumer<LingeringClose> read) {
         AsyncContext exchange = Exchanges.open(request);
         if (request.getHeader("Expect") != null) {
             // Its sender waits for 100 Continue, and sends no body.
@@ -62,14 +62,14 @@ final class RefusedBody {
      *
      * @param ended run when nothing more is read
      */
-    static RestOfBody linger(AsyncContext exchange, Scheduler scheduler, Runnable ended) {
+    static LingeringClose linger(AsyncContext exchange, Scheduler scheduler, Runnable ended) {
         ConnectionMetaData connection = Exchanges.metaData((HttpServletRequest) exchange.getRequest());
         Runnable cut = Exchanges.cutter(exchange);
-        RestOfBody body = new RestOfBody(
+        LingeringClose body = new LingeringClose(
                 () -> {
                     cut.run();
                     // To read for half a second may have taken as much of a core.
-                    Visitors.unusable(connection);
+                    ConnectionLimiter.unusable(connection);
                 },
                 Callback.from(ended));
         scheduler.schedule(body::giveUp, LINGER_NANOS);

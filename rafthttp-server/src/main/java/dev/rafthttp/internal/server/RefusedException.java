@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.relay.RefusingAnswer;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.spi.relay.RefusalResponse;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ final class RefusedException extends Exception {
     private final String body;
 
     /** Another member's refusal, which a relay passes on as it is. */
-    private final @Nullable RefusingAnswer passedOn;
+    private final @Nullable RefusalResponse passedOn;
 
     RefusedException(Refusal refusal, String detail) {
         super(LogText.oneLine(detail));
@@ -52,7 +52,7 @@ final class RefusedException extends Exception {
      * @param refusal what the response means
      * @param reply is passed on
      */
-    RefusedException(Refusal refusal, RefusingAnswer reply, RaftTransportException cause) {
+    RefusedException(Refusal refusal, RefusalResponse reply, RaftTransportException cause) {
         super(LogText.oneLine(cause.getMessage()), cause);
         this.refusal = refusal;
         this.body = LogText.oneLine(reply.body().strip());

@@ -1,17 +1,17 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.RefusingAnswer;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -137,7 +137,7 @@ final class ServletStreamRequest implements StreamRequest {
     /** In a relay the cause may be the response of the next hop, which is passed on. */
     private static RefusedException refusalFor(RaftTransportException cause) {
         Refusal refusal = Refusal.of(Asked.STREAM, cause).orElse(Refusal.PEER_UNREACHABLE);
-        if (!(cause.getCause() instanceof RefusingAnswer reply)) {
+        if (!(cause.getCause() instanceof RefusalResponse reply)) {
             return new RefusedException(refusal, cause.getMessage(), cause);
         }
         // WIRE: etcd takes any 410 for its removal, and any 200 for its stream.

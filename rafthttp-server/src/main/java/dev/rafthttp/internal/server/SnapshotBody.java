@@ -3,12 +3,12 @@ package dev.rafthttp.internal.server;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
-import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.raftpb.Message;
 import java.io.EOFException;
@@ -18,10 +18,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The body of a {@code POST /raft/snapshot}: {@code u64 length, Message}, then the database. A user of this stream
- * reads the database.
+ * The body of a {@code POST /raft/snapshot}: {@code u64 length, Message}, then the snapshot data. A user of this stream
+ * reads the snapshot data.
  *
- * <p>Notes how far it was read, because a receiver may return before the end of the database. Used by one thread at a
+ * <p>Notes how far it was read, because a receiver may return before the end of the snapshot data. Used by one thread at a
  * time.
  */
 final class SnapshotBody extends InputStream {
@@ -29,19 +29,19 @@ final class SnapshotBody extends InputStream {
     private static final int FIRST_BYTES = 64 << 10;
 
     private final InputStream in;
-    private final BodyPace pace;
+    private final MinDataRate pace;
     private long bytes;
     private boolean atEnd;
     private Check lastCheck = () -> {};
     private volatile boolean over;
 
-    SnapshotBody(InputStream in, BodyPace pace) {
+    SnapshotBody(InputStream in, MinDataRate pace) {
         this.in = in;
         this.pace = pace;
     }
 
     /**
-     * Reads the message. Call before the database is read.
+     * Reads the message. Call before the snapshot data is read.
      *
      * @param charge pays for the message, until it is closed
      */
@@ -61,11 +61,11 @@ final class SnapshotBody extends InputStream {
             // This parser stops at the end of a group that has not begun. By its contract, the caller checks for that.
             coded.checkLastTagWas(0);
             return DecodedSize.compact(message, encoded.size());
-        } catch (NoRoomException e) {
-            throw new RefusedException(Refusal.SNAPSHOT_NO_ROOM, e.getMessage(), e);
+        } catch (MemoryLimitException e) {
+            throw new RefusedException(Refusal.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
         } catch (OutOfMemoryError e) {
             throw new RefusedException(
-                    Refusal.SNAPSHOT_NO_ROOM,
+                    Refusal.SNAPSHOT_OUT_OF_MEMORY,
                     "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
                     e);
         } catch (FrameTooLargeException e) {
@@ -93,10 +93,10 @@ final class SnapshotBody extends InputStream {
         int count = 0;
         while (count < length) {
             if (count == read.length) {
-                int room = (int) Math.min(length, Math.max(FIRST_BYTES, 2L * count));
+                int capacity = (int) Math.min(length, Math.max(FIRST_BYTES, 2L * count));
                 // While the array is copied, its bytes exist twice.
-                charge.cover((long) room + count);
-                read = Arrays.copyOf(read, room);
+                charge.cover((long) capacity + count);
+                read = Arrays.copyOf(read, capacity);
             }
             int more = read(read, count, read.length - count);
             if (more < 0) {
@@ -115,7 +115,7 @@ final class SnapshotBody extends InputStream {
     /**
      * Ends the reading. Later reads fail, because the container may reuse the stream below for another request.
      *
-     * @throws IOException if the database was not read to its end
+     * @throws IOException if the snapshot data was not read to its end
      */
     void finish() throws IOException {
         boolean whole = atEnd || read() < 0;
@@ -143,7 +143,7 @@ final class SnapshotBody extends InputStream {
         }
     }
 
-    /** How many bytes of the message and the database were read. */
+    /** How many bytes of the message and the snapshot data were read. */
     long bytes() {
         return bytes;
     }

@@ -1,21 +1,21 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.internal.jetty.BodyPace;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotReceipt;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
+import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.server.connector.SnapshotSlots;
-import dev.rafthttp.internal.server.connector.Visitors;
-import dev.rafthttp.internal.peer.SnapshotReceipt;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStoreException;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code POST /raft/snapshot}: takes one message with its database, and answers when the database is stored and Raft
- * has taken the message; etcd's {@code snapshotHandler}. Holds a thread while the database arrives, and none while Raft
+ * {@code POST /raft/snapshot}: takes one message with its data, and answers when the snapshot data is stored and Raft
+ * has taken the message; etcd's {@code snapshotHandler}. Holds a thread while the snapshot data arrives, and none while Raft
  * takes the message.
  */
 final class SnapshotServlet extends HttpServlet {
@@ -61,7 +61,7 @@ final class SnapshotServlet extends HttpServlet {
             guard.checkCluster(request);
             Optional<Peer> sender = guard.postSender(request);
             if (sender.isPresent()) {
-                guard.checkRoom(sender.get(), request);
+                guard.checkConnectionLimit(sender.get(), request);
             }
             ClusterGuard.checkNotEncoded(request);
             CompletionStage<Void> taken = receive(request, sender);
@@ -69,7 +69,7 @@ final class SnapshotServlet extends HttpServlet {
             taken.whenComplete((done, failure) -> respond(exchange, failure));
         } catch (RefusedException e) {
             if (e.refusal() == Refusal.SNAPSHOT_NO_MESSAGE) {
-                Visitors.unusable(Exchanges.metaData(request));
+                ConnectionLimiter.unusable(Exchanges.metaData(request));
             }
             new RefusedBody(environment, guard).refusePost(request, e);
         }
@@ -84,7 +84,7 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    /** Takes the database, and gives the message to Raft. */
+    /** Takes the snapshot data, and gives the message to Raft. */
     private CompletionStage<Void> receive(HttpServletRequest request, Optional<Peer> sender)
             throws RefusedException, IOException {
         Optional<MemberId> peer = sender.map(Peer::id);
@@ -107,7 +107,7 @@ final class SnapshotServlet extends HttpServlet {
     private SnapshotBody newBody(HttpServletRequest request) throws IOException {
         return new SnapshotBody(
                 request.getInputStream(),
-                new BodyPace(environment.config().access(), environment.scheduler()::nanoTime));
+                new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime));
     }
 
     private CompletionStage<Void> receive(

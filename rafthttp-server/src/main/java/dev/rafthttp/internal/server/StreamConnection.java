@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.spi.StreamType;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;

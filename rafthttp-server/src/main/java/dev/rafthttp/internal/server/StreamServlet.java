@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -30,7 +30,7 @@ final class StreamServlet extends HttpServlet {
     private final transient StreamTicker ticker;
 
     /** What a request asks for: which stream, and the ID of the sender, which each dialect puts in another place. */
-    private record Wish(
+    private record StreamSpec(
             StreamType type, Direction direction, @Nullable String from) {}
 
     StreamServlet(PeerEnvironment environment, ClusterGuard guard) {
@@ -51,16 +51,16 @@ final class StreamServlet extends HttpServlet {
             String path = request.getRequestURI();
             checkMethod(request.getMethod(), path, response);
             ServerVersion version = guard.checkCluster(request);
-            Wish wish = request.getMethod().equals("POST") ? push(path, request) : pull(path);
-            Peer peer = guard.streamSender(wish.from, request);
-            guard.checkRoom(peer, request);
-            ClusterGuard.checkDialect(peer, wish.direction);
+            StreamSpec spec = request.getMethod().equals("POST") ? push(path, request) : pull(path);
+            Peer peer = guard.streamSender(spec.from, request);
+            guard.checkConnectionLimit(peer, request);
+            ClusterGuard.checkDialect(peer, spec.direction);
             ClusterGuard.checkNotEncoded(request);
-            guard.checkNotContested(peer, wish.type, wish.direction, request);
+            guard.checkNotContested(peer, spec.type, spec.direction, request);
             environment.coupler().versionAnnounced(peer.id(), version);
             ServletStreamRequest opening =
-                    new ServletStreamRequest(environment, guard, ticker, peer, wish.type, wish.direction, request);
-            environment.coupler().requested(peer.id(), wish.type, wish.direction, opening);
+                    new ServletStreamRequest(environment, guard, ticker, peer, spec.type, spec.direction, request);
+            environment.coupler().requested(peer.id(), spec.type, spec.direction, opening);
         } catch (RefusedException e) {
             new RefusedBody(environment, guard).refuseStream(request, e);
         }
@@ -75,22 +75,22 @@ final class StreamServlet extends HttpServlet {
         }
     }
 
-    private static Wish push(String path, HttpServletRequest request) throws RefusedException {
+    private static StreamSpec push(String path, HttpServletRequest request) throws RefusedException {
         String from = request.getHeader(Protocol.SERVER_FROM);
         return switch (path) {
-            case Protocol.PUSH_MSGAPP_PATH -> new Wish(StreamType.MSGAPP, Direction.INBOUND, from);
-            case Protocol.PUSH_MESSAGE_PATH -> new Wish(StreamType.MESSAGE, Direction.INBOUND, from);
+            case Protocol.PUSH_MSGAPP_PATH -> new StreamSpec(StreamType.MSGAPP, Direction.INBOUND, from);
+            case Protocol.PUSH_MESSAGE_PATH -> new StreamSpec(StreamType.MESSAGE, Direction.INBOUND, from);
             default -> throw noSuchStream();
         };
     }
 
-    private static Wish pull(String path) throws RefusedException {
+    private static StreamSpec pull(String path) throws RefusedException {
         Matcher matcher = PULL_PATH.matcher(path);
         if (!matcher.matches()) {
             throw noSuchStream();
         }
         StreamType type = matcher.group(1).equals(Protocol.PULL_MSGAPP_PATH) ? StreamType.MSGAPP : StreamType.MESSAGE;
-        return new Wish(type, Direction.OUTBOUND, matcher.group(2));
+        return new StreamSpec(type, Direction.OUTBOUND, matcher.group(2));
     }
 
     private static RefusedException noSuchStream() {

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

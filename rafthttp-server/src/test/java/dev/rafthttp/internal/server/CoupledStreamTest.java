@@ -1,24 +1,24 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.IncompatibleVersionException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -184,7 +184,7 @@ class CrowdTest {
                 .without(Protocol.SERVER_FROM)
                 .bytes();
         try (ScriptedPeer oldest = new ScriptedPeer(member.url())) {
-            for (int i = 0; i <= FEW.strangersPerAddress(); i++) {
+            for (int i = 0; i <= FEW.unauthenticatedPerAddress(); i++) {
                 ScriptedPeer other = new ScriptedPeer(member.url());
                 crowd.add(other);
                 for (ScriptedPeer each : List.of(other, oldest)) {

@@ -3,21 +3,21 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -231,7 +231,7 @@ public class PostFuzzTest {
                         (method, given) -> method.equals("nanoTime") ? (Object) 0L : (Scheduler.Cancellable) () -> {}),
                 Runnable::run,
                 new Random(1),
-                peer -> new PeerMetrics() {},
+                peer -> new PeerListener() {},
                 StreamCoupler.NONE,
                 MemoryBudget.unlimited());
     }

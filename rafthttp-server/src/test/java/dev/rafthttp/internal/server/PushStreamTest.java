@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Head;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

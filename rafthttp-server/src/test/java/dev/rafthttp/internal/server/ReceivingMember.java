@@ -1,25 +1,25 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.Backpressure;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -87,10 +87,10 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     /** Notes what tests ask for. */
-    private final class Metrics implements TransportMetrics {
+    private final class Metrics implements TransportListener {
         @Override
-        public PeerMetrics forPeer(MemberId peer) {
-            return new PeerMetrics() {
+        public PeerListener forPeer(MemberId peer) {
+            return new PeerListener() {
                 @Override
                 public void corrupt(Lane lane) {
                     corrupted.add(lane);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
@@ -44,7 +44,7 @@ public class SnapshotBodyFuzzTest {
                 new SequenceInputStream(Collections.enumeration(Pieces.of(input).stream()
                         .map(piece -> (InputStream) new ByteArrayInputStream(piece))
                         .toList())),
-                new BodyPace(AccessLimits.OF_JVM, () -> 0));
+                new MinDataRate(AccessLimits.OF_JVM, () -> 0));
         try (MemoryBudget.Charge charge = budget.open()) {
             Message message = body.readMessage(LIMIT, charge);
             int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());
@@ -52,7 +52,7 @@ public class SnapshotBodyFuzzTest {
             assertThat(body.readAllBytes()).isEqualTo(Arrays.copyOfRange(input, end, input.length));
             body.finish();
         } catch (RefusedException refused) {
-            assertThat(refused.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_NO_ROOM);
+            assertThat(refused.refusal()).isIn(Refusal.SNAPSHOT_NO_MESSAGE, Refusal.SNAPSHOT_OUT_OF_MEMORY);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,13 +6,13 @@ import static dev.rafthttp.internal.server.SnapshotPosts.chunked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

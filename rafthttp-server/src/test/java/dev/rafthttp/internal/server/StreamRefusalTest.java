@@ -2,14 +2,14 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;

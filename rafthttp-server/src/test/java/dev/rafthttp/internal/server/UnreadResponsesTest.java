@@ -3,14 +3,14 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

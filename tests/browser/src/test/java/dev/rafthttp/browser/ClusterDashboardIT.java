@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.options.ColorScheme;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.admin.dashboard.ClusterDashboard;
-import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.dashboard.ClusterDashboard;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;

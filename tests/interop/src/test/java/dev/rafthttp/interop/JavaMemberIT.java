@@ -2,9 +2,9 @@ package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.interop.follower.EmbeddedFollower;
 import dev.rafthttp.interop.follower.Founders;
-import dev.rafthttp.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.interop.follower.EmbeddedFollower;
 import dev.rafthttp.interop.follower.Founders;
-import dev.rafthttp.ServerVersion;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -31,7 +31,7 @@ class BlockingCallsTest {
     private static final Map<String, List<String>> ALLOWED = Map.of(
             "the thread that starts or closes the process",
             List.of(
-                    "AnswersUnderWay",
+                    "InFlightPosts",
                     "ApiServer",
                     "ApiToken",
                     "CloseDeadline",

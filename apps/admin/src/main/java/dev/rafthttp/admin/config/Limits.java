@@ -32,7 +32,7 @@ public record Limits(
             HeapLimits.OF_JVM,
             AccessLimits.OF_JVM,
             Duration.ofMillis(40),
-            AccessLimits.OF_JVM.strangers(),
+            AccessLimits.OF_JVM.unauthenticated(),
             8,
             256,
             Long.MAX_VALUE,

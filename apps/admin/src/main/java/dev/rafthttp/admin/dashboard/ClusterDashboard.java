@@ -1,6 +1,8 @@
 package dev.rafthttp.admin.dashboard;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.TransportMonitor;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
@@ -11,12 +13,10 @@ import dev.rafthttp.admin.metrics.History;
 import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -72,8 +72,8 @@ public final class ClusterDashboard implements AutoCloseable {
     }
 
     /** The metrics that a member's transport needs, so that the dashboard can show it. */
-    public TransportMetrics metrics(MemberId member) {
-        TransportMetrics told = peer -> new Lanes(member, peer);
+    public TransportListener metrics(MemberId member) {
+        TransportListener told = peer -> new Lanes(member, peer);
         return counts.of(member).and(told);
     }
 
@@ -115,7 +115,7 @@ public final class ClusterDashboard implements AutoCloseable {
     }
 
     /** Reports the lanes from one member to another. */
-    private final class Lanes implements PeerMetrics {
+    private final class Lanes implements PeerListener {
         private final MemberId from;
         private final MemberId to;
 

@@ -2,9 +2,9 @@ package dev.rafthttp.admin.faults;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,10 +3,10 @@ package dev.rafthttp.admin.faults;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,9 +32,9 @@ record FaultPlan(long seed, List<FaultRule> rules) {
     /** More rules would be an error, and each costs time for every message. */
     private static final int MAX_RULES = 100;
 
-    private static final Duration USUAL_DELAY = Duration.ofMillis(100);
+    private static final Duration DEFAULT_DELAY = Duration.ofMillis(100);
 
-    private static final long USUAL_BYTES_PER_SECOND = 100_000;
+    private static final long DEFAULT_BYTES_PER_SECOND = 100_000;
 
     private static final Set<String> FIELDS = Set.of(
             "from", "to", "types", "lane", "probability", "action", "delay", "jitter", "bytesPerSecond", "limit");
@@ -128,7 +128,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
             }
             Optional<Duration> delay = duration("delay");
             long bytesPerSecond =
-                    number(prefix + "bytesPerSecond", field("bytesPerSecond"), 1, USUAL_BYTES_PER_SECOND, errors);
+                    number(prefix + "bytesPerSecond", field("bytesPerSecond"), 1, DEFAULT_BYTES_PER_SECOND, errors);
             rules.add(new FaultRule(
                     member("from"),
                     member("to"),
@@ -136,7 +136,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                     choice("lane", Lane.values(), Lane::label),
                     probability(),
                     action.orElse(FaultAction.DROP),
-                    delay.orElse(USUAL_DELAY),
+                    delay.orElse(DEFAULT_DELAY),
                     duration("jitter").orElse(Duration.ZERO),
                     bytesPerSecond,
                     number(prefix + "limit", field("limit"), 1, Long.MAX_VALUE, errors)));

@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.faults;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
 import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.MemberId;
 import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpMethod;

@@ -1,13 +1,13 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.internal.util.UrlHost;
-import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.ReadyConnector;
-import dev.rafthttp.internal.server.connector.Visitors;
+import dev.rafthttp.internal.tls.TlsFilesException;
+import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsFilesException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -133,7 +133,7 @@ public final class ApiServer implements AutoCloseable {
         jetty = new Server(threads);
         jetty.setErrorHandler(new JsonErrors());
         requests = new GracefulHandler(new ErrorGuard(errors, api));
-        Visitors visitors = new Visitors(ClientQuota.limits(connections), System::nanoTime);
+        ConnectionLimiter visitors = new ConnectionLimiter(ClientQuota.limits(connections), System::nanoTime);
         RefusalLog.addTo(jetty, visitors);
         jetty.setHandler(visitors.before(request -> false, requests));
         HttpConfiguration http = new HttpConfiguration();

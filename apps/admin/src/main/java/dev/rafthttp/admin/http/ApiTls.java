@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.util.SystemScheduler;
-import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.server.connector.ServerTls;
-import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.internal.tls.TlsFilesException;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.tls.PeerTls;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.server.AbstractConnector;
 

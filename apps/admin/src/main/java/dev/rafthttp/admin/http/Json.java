@@ -1,9 +1,9 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.internal.config.TransportConfig;
 import java.util.List;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;

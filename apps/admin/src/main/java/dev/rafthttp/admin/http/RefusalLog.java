@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.server.connector.Visitors;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,14 +35,14 @@ public final class RefusalLog {
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
     private final LogLimiter others = new LogLimiter(System::nanoTime);
 
-    private final Visitors visitors;
+    private final ConnectionLimiter visitors;
 
-    private RefusalLog(Visitors visitors) {
+    private RefusalLog(ConnectionLimiter visitors) {
         this.visitors = visitors;
     }
 
     /** Gives a server such a log. To be called before the server starts. */
-    static void addTo(Server server, Visitors visitors) {
+    static void addTo(Server server, ConnectionLimiter visitors) {
         server.setAttribute(RefusalLog.class.getName(), new RefusalLog(visitors));
     }
 

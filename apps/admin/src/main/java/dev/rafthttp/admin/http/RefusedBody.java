@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.internal.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.LingeringClose;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
@@ -12,7 +12,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Answers requests before the end of their bodies, and then reads the rest of the bodies. {@link RestOfBody} explains
+ * Answers requests before the end of their bodies, and then reads the rest of the bodies. {@link LingeringClose} explains
  * why.
  */
 public final class RefusedBody {
@@ -71,7 +71,7 @@ public final class RefusedBody {
      */
     public static Callback lingering(Request request, Response response, Callback exchange) {
         Components components = request.getComponents();
-        return RestOfBody.lingering(
+        return LingeringClose.lingering(
                 request.getHeaders(),
                 response.getHeaders(),
                 request,
@@ -87,7 +87,7 @@ public final class RefusedBody {
      */
     public static void readRest(Request request, Callback exchange) {
         Components components = request.getComponents();
-        RestOfBody.discard(
+        LingeringClose.discard(
                 request,
                 request.getConnectionMetaData().getConnection().getEndPoint(),
                 components.getExecutor(),

@@ -1,12 +1,12 @@
 package dev.rafthttp.admin.json;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;

@@ -58,7 +58,7 @@ public final class SafetyWatch {
             counts.put(property, new LongAdder());
         }
         checker = experiment.checksSafety()
-                ? Optional.of(new SafetyChecker(SafetyChecker.USUAL_ENTRIES, seesAll, this::violated))
+                ? Optional.of(new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, seesAll, this::violated))
                 : Optional.empty();
         if (checker.isPresent()) {
             LOG.info("Raft's safety is checked in the messages that pass");

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
-import dev.rafthttp.internal.tls.TrustedCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

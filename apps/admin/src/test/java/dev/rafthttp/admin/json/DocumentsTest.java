@@ -2,16 +2,16 @@ package dev.rafthttp.admin.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;

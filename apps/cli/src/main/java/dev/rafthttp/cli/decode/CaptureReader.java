@@ -1,8 +1,8 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;

@@ -1,5 +1,8 @@
 package dev.rafthttp.cli.decode;
 
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
@@ -10,9 +13,6 @@ import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemberId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -1,15 +1,15 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.cli.options.PeerTlsOptions.ProtocolOptions;
+import dev.rafthttp.internal.tls.TlsFile;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsValidationError;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsFile;
-import dev.rafthttp.internal.tls.TlsMistake;
 import dev.rafthttp.tls.TlsProtocol;
 import java.net.URI;
 import java.nio.file.Path;
@@ -135,7 +135,7 @@ public class ApiOptions {
             return Optional.empty();
         }
         PeerTls tls = PeerTls.of(certificate.get(), key.get()).speaking(protocol);
-        for (TlsMistake error : TlsMaterial.errorsIn(tls)) {
+        for (TlsValidationError error : TlsMaterial.errorsIn(tls)) {
             errors.add(
                     error.file() == TlsFile.KEY ? NODE_KEY_FILE : NODE_CERT_FILE,
                     error.path().toString(),

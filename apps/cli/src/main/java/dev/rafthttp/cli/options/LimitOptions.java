@@ -209,8 +209,8 @@ public class LimitOptions {
 
     private AccessLimits access(ValidationErrors errors) {
         AccessLimits usual = AccessLimits.OF_JVM;
-        Duration headTime =
-                Values.duration(REQUEST_HEADER_TIMEOUT, headerTimeout, errors).orElse(usual.headTime());
+        Duration headerTimeout = Values.duration(REQUEST_HEADER_TIMEOUT, this.headerTimeout, errors)
+                .orElse(usual.headerTimeout());
         return new AccessLimits(
                 Values.number(
                         MAX_CONNECTIONS,
@@ -226,7 +226,7 @@ public class LimitOptions {
                         MOST_CONNECTIONS,
                         usual.connectionsPerMember(),
                         errors),
-                headTime,
+                headerTimeout,
                 Values.number(MIN_BODY_RATE, bodyRate, 0, MOST_BODY_RATE, usual.bodyBytesPerSecond(), errors),
                 Values.number(MAX_REQUEST_RATE, requestRate, 0, MOST_REQUEST_RATE, usual.requestsPerSecond(), errors));
     }

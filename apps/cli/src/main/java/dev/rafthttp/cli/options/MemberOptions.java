@@ -1,10 +1,10 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.HttpUrl;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.config.ValidationErrors;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,13 +1,13 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.internal.tls.TlsFile;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsValidationError;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsFile;
-import dev.rafthttp.internal.tls.TlsMistake;
 import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
 import java.net.URI;
@@ -171,9 +171,9 @@ public final class PeerTlsOptions {
     private Duration renewal(ValidationErrors errors) {
         if (renewal != null && certFile == null) {
             errors.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
-            return PeerTls.USUAL_RENEWAL;
+            return PeerTls.DEFAULT_RENEWAL;
         }
-        return Values.duration(RENEWAL, renewal, errors).orElse(PeerTls.USUAL_RENEWAL);
+        return Values.duration(RENEWAL, renewal, errors).orElse(PeerTls.DEFAULT_RENEWAL);
     }
 
     /** The peers that the options allow. A list that is invalid counts as not given. */
@@ -270,7 +270,7 @@ public final class PeerTlsOptions {
         return Values.path(option, value, file.expected(), errors);
     }
 
-    private static void add(TlsMistake error, ValidationErrors errors) {
+    private static void add(TlsValidationError error, ValidationErrors errors) {
         String option = switch (error.file()) {
             case CERTIFICATE -> CERT_FILE;
             case KEY -> KEY_FILE;

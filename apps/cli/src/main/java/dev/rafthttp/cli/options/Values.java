@@ -1,12 +1,12 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.internal.tls.TrustedCa;
+import dev.rafthttp.internal.util.TokenFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,5 +1,8 @@
 package dev.rafthttp.cli.relay;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
@@ -12,14 +15,11 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.ClusterIdentity;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
-import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;

@@ -1,11 +1,11 @@
 package dev.rafthttp.cli.sidecar;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import java.net.URI;
 import java.util.LinkedHashMap;

@@ -1,5 +1,8 @@
 package dev.rafthttp.cli.sidecar;
 
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
@@ -10,16 +13,13 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.PeerUrls;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TrustedCa;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

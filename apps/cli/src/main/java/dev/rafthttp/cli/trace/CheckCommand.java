@@ -53,7 +53,7 @@ public final class CheckCommand implements Callable<Integer> {
         TraceFiles traces = TraceFiles.of(files, errors);
         errors.throwIfAny();
         // Messages may be missing, so nothing is concluded from what is not there.
-        SafetyChecker checker = new SafetyChecker(SafetyChecker.USUAL_ENTRIES, false, out::println);
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, false, out::println);
         try {
             traces.read(new CheckingSink(checker));
         } catch (IOException e) {

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class RecordCommand implements Callable<Integer> {
     private static final String MAX_BYTES = "--max-bytes";
-    private static final long USUAL_BYTES = 1L << 30;
+    private static final long DEFAULT_BYTES = 1L << 30;
 
     private final ValidationErrors errors;
     private final CountDownLatch stop;
@@ -70,7 +70,7 @@ public final class RecordCommand implements Callable<Integer> {
             errors.missing("FILE", "a file to write");
         }
         Optional<Path> path = Values.path("FILE", file, "a file to write", errors);
-        long most = maxBytes == null ? USUAL_BYTES : LimitOptions.size(MAX_BYTES, maxBytes, USUAL_BYTES, errors);
+        long most = maxBytes == null ? DEFAULT_BYTES : LimitOptions.size(MAX_BYTES, maxBytes, DEFAULT_BYTES, errors);
         try (TapClient client = source.connect(true, errors)) {
             client.read(stop, messages -> {
                 // The file begins when the first message can come, so that others can wait for it.

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.trace;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
@@ -8,11 +9,10 @@ import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.tap.AccessOptions;
 import dev.rafthttp.cli.tap.TapSource;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.sidecarclient.SidecarHttp;
-import dev.rafthttp.internal.tls.TrustedCa;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;

@@ -1,12 +1,12 @@
 package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.SidecarOptions;

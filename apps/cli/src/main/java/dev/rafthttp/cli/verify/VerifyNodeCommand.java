@@ -42,8 +42,8 @@ import picocli.CommandLine.Parameters;
 public final class VerifyNodeCommand implements Callable<Integer> {
     private static final String PATIENCE = "--patience";
     static final String ENTRIES = "--entries";
-    private static final Duration USUAL_PATIENCE = Duration.ofSeconds(10);
-    private static final int USUAL_ENTRIES = 10_000;
+    private static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(10);
+    private static final int DEFAULT_ENTRIES = 10_000;
     private static final int MOST_ENTRIES = 1_000_000;
 
     /** A person may have to find the command that starts the node. */
@@ -103,8 +103,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         }
         Logs logs = log.check(errors);
         Set<Rule> chosen = chosen();
-        Duration longest = Values.duration(PATIENCE, patience, errors).orElse(USUAL_PATIENCE);
-        int many = Values.number(ENTRIES, entries, 1, MOST_ENTRIES, USUAL_ENTRIES, errors);
+        Duration longest = Values.duration(PATIENCE, patience, errors).orElse(DEFAULT_PATIENCE);
+        int many = Values.number(ENTRIES, entries, 1, MOST_ENTRIES, DEFAULT_ENTRIES, errors);
         SidecarOptions options = new SidecarChecks(sidecar, errors).conclude();
         if (options.peers().size() < LEAST_PEERS) {
             errors.missing(

@@ -7,12 +7,12 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import com.google.gson.JsonParser;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
@@ -99,7 +99,7 @@ class LogNamesTest {
         assertThat(said).contains("lost peer bob $1 (b2)");
     }
 
-    /** As PeerLedger, ClusterGuard and StreamDialer write them. */
+    /** As PeerStats, ClusterGuard and StreamDialer write them. */
     @Test
     void shouldNameMembersInTheLinesOfTheTransport() throws Exception {
         RaftCallback raft = new RecordingCallback();

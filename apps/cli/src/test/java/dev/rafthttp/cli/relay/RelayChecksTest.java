@@ -3,12 +3,12 @@ package dev.rafthttp.cli.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.tls.PeerTls;

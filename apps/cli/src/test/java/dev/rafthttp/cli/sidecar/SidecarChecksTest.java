@@ -3,11 +3,11 @@ package dev.rafthttp.cli.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.AllowedPeers;

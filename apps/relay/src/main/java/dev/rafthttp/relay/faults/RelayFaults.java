@@ -1,15 +1,15 @@
 package dev.rafthttp.relay.faults;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

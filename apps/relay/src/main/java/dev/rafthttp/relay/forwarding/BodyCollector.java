@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.NoRoomException;
-import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Content;
@@ -17,7 +17,7 @@ final class BodyCollector implements Runnable {
     private final Content.Source source;
     private final int maxBytes;
     private final MemoryBudget.Charge charge;
-    private final BodyPace pace;
+    private final MinDataRate pace;
     private final Sink sink;
     private ByteString.Output body = ByteString.newOutput(INITIAL_BYTES);
 
@@ -31,7 +31,7 @@ final class BodyCollector implements Runnable {
         /**
          * The body exceeds the memory limit. The collected bytes have been released.
          *
-         * @param cause an OutOfMemoryError, or {@link NoRoomException}
+         * @param cause an OutOfMemoryError, or {@link MemoryLimitException}
          */
         void memoryLimitExceeded(Throwable cause);
 
@@ -39,7 +39,7 @@ final class BodyCollector implements Runnable {
     }
 
     /** @param charge pays for what has arrived */
-    BodyCollector(Content.Source source, int maxBytes, MemoryBudget.Charge charge, BodyPace pace, Sink sink) {
+    BodyCollector(Content.Source source, int maxBytes, MemoryBudget.Charge charge, MinDataRate pace, Sink sink) {
         this.source = source;
         this.maxBytes = maxBytes;
         this.charge = charge;
@@ -73,7 +73,7 @@ final class BodyCollector implements Runnable {
             boolean fits;
             try {
                 fits = take(chunk.getByteBuffer());
-            } catch (OutOfMemoryError | NoRoomException e) {
+            } catch (OutOfMemoryError | MemoryLimitException e) {
                 body = ByteString.newOutput(0);
                 sink.memoryLimitExceeded(e);
                 return;

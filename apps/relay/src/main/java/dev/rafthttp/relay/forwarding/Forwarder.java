@@ -1,18 +1,18 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;

@@ -3,32 +3,32 @@ package dev.rafthttp.relay.forwarding;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.MessageRules;
-import dev.rafthttp.internal.jetty.BodyPace;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.server.connector.CertifiedPosts;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter;
+import dev.rafthttp.internal.server.connector.SnapshotSlots;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.server.connector.CertifiedPosts;
-import dev.rafthttp.internal.server.connector.SnapshotSlots;
-import dev.rafthttp.internal.server.connector.Visitors;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.Map;
@@ -170,14 +170,14 @@ public final class PostInspector {
             return;
         }
         MemoryBudget.Charge charge = charge(request);
-        BodyPace pace = new BodyPace(access, System::nanoTime);
+        MinDataRate pace = new MinDataRate(access, System::nanoTime);
         new BodyCollector(request, maxMessageBytes, charge, pace, new BodyCollector.Sink() {
                     @Override
                     public void whole(ByteString body) {
                         Refusal refusal;
                         try {
                             refusal = isMessage ? inspect(request, body, charge, false) : null;
-                        } catch (OutOfMemoryError | NoRoomException e) {
+                        } catch (OutOfMemoryError | MemoryLimitException e) {
                             // Decoding failed. Nothing has been counted or passed on.
                             memoryLimitExceeded(e);
                             return;
@@ -271,11 +271,12 @@ public final class PostInspector {
                     suppressed);
         }
         // To read the rest of each body would take all CPU time if the sender could go on at once.
-        boolean isTooFast = cause instanceof NoRoomException && Visitors.unusable(request.getConnectionMetaData());
+        boolean isTooFast =
+                cause instanceof MemoryLimitException && ConnectionLimiter.unusable(request.getConnectionMetaData());
         refuse(
                 response,
                 isTooFast ? callback : RefusedBody.lingering(request, response, callback),
-                Refusal.POST_NO_ROOM);
+                Refusal.POST_OUT_OF_MEMORY);
     }
 
     private void refuse(Response response, Callback callback, Refusal refusal) {
@@ -299,7 +300,7 @@ public final class PostInspector {
                         request,
                         maxMessageBytes,
                         charge,
-                        new BodyPace(access, System::nanoTime),
+                        new MinDataRate(access, System::nanoTime),
                         header -> passes(request, header, charge),
                         refused -> notInspected(request, refused)),
                 request.getHeaders().get(HttpHeader.CONTENT_TYPE));
@@ -320,7 +321,7 @@ public final class PostInspector {
 
     private void notInspected(Request request, Refused refused) {
         sender(request).undecodable();
-        Visitors.unusable(request.getConnectionMetaData());
+        ConnectionLimiter.unusable(request.getConnectionMetaData());
         request.setAttribute(REFUSAL, refused);
     }
 
@@ -346,16 +347,16 @@ public final class PostInspector {
             charge.cover(bytes.size() + DecodedSize.of(Message.getDescriptor(), bytes, 0, frame.maxDecodedBytes()));
             message = Message.parseFrom(bytes);
         } catch (FrameTooLargeException e) {
-            Visitors.unusable(request.getConnectionMetaData());
+            ConnectionLimiter.unusable(request.getConnectionMetaData());
             undecodable(request, e.getMessage());
             return Refusal.POST_TOO_LARGE;
         } catch (InvalidProtocolBufferException e) {
-            Visitors.unusable(request.getConnectionMetaData());
+            ConnectionLimiter.unusable(request.getConnectionMetaData());
             undecodable(request, bytes.size() + " bytes that are no message: " + e.getMessage());
             return Refusal.POST_NO_MESSAGE;
         }
         if (WireTypes.areWrong(message) || WireTypes.areAmbiguous(bytes)) {
-            Visitors.unusable(request.getConnectionMetaData());
+            ConnectionLimiter.unusable(request.getConnectionMetaData());
             undecodable(request, bytes.size() + " bytes with a field that etcd would read differently, or not at all");
             return Refusal.POST_NO_MESSAGE;
         }
@@ -379,7 +380,7 @@ public final class PostInspector {
         if (!isPeer(from)) {
             return refused(request, message, traffic.others(), DropReason.UNKNOWN_PEER);
         }
-        if (!Visitors.isRoomFor(from, request.getConnectionMetaData())) {
+        if (!ConnectionLimiter.admit(from, request.getConnectionMetaData())) {
             return Refusal.TOO_MANY_CONNECTIONS;
         }
         DirectionCounts counts = traffic.of(from, proxied);

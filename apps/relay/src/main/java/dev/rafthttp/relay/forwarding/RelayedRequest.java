@@ -1,6 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.internal.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.LingeringClose;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.http.HttpHeader;
@@ -28,7 +28,7 @@ final class RelayedRequest extends Request.Wrapper {
 
     RelayedRequest(Request request) {
         super(request);
-        ended = !RestOfBody.isAnnounced(request.getHeaders());
+        ended = !LingeringClose.isAnnounced(request.getHeaders());
     }
 
     /** The next hop may read no more of the body. */

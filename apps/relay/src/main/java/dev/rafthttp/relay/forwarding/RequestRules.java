@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.forwarding;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.NoRoomException;
-import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.Refusal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,7 +26,7 @@ final class SnapshotHeader implements Content.Source {
     private final Predicate<ByteString> found;
     private final Consumer<Refused> broken;
     private final MemoryBudget.Charge charge;
-    private final BodyPace pace;
+    private final MinDataRate pace;
 
     private final ByteBuffer length = ByteBuffer.allocate(Long.BYTES);
     private ByteString.Output message = ByteString.newOutput(INITIAL_BYTES);
@@ -53,7 +53,7 @@ final class SnapshotHeader implements Content.Source {
             Content.Source source,
             int maxBytes,
             MemoryBudget.Charge charge,
-            BodyPace pace,
+            MinDataRate pace,
             Predicate<ByteString> found,
             Consumer<Refused> broken) {
         this.source = source;
@@ -94,8 +94,8 @@ final class SnapshotHeader implements Content.Source {
         }
         try {
             look(chunk.getByteBuffer().slice());
-        } catch (NoRoomException | OutOfMemoryError e) {
-            refuse(Refusal.SNAPSHOT_NO_ROOM, String.valueOf(e.getMessage()));
+        } catch (MemoryLimitException | OutOfMemoryError e) {
+            refuse(Refusal.SNAPSHOT_OUT_OF_MEMORY, String.valueOf(e.getMessage()));
         }
         if (!over && chunk.isLast()) {
             refuse(Refusal.SNAPSHOT_NO_MESSAGE, "the body ends within its message");

@@ -1,13 +1,13 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.internal.util.LogLimiter;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;

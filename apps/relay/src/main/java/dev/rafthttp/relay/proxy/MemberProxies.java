@@ -1,23 +1,23 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.faults.RelayFaults;
 import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.spi.relay.StreamControl;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,18 +1,18 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.ErrorGuard;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.protocol.ClusterCheck;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.server.connector.CertifiedPosts;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.forwarding.Forwarder;
@@ -20,7 +20,7 @@ import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.PostInspector;
 import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.internal.server.connector.CertifiedPosts;
+import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
@@ -97,7 +97,7 @@ public final class MemberProxy implements AutoCloseable {
                         config.clusterId(),
                         config.minClusterVersion(),
                         version().orElse(Couplings.UNTOLD)),
-                limits.access().strangers(),
+                limits.access().unauthenticated(),
                 threads,
                 relay,
                 new PostInspector(
@@ -219,7 +219,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Sends a message of the member that it proxies. The stage waits for capacity in the lane. */
     CompletionStage<Void> send(Message message) {
-        return transport.streams().sendWhenRoom(message);
+        return transport.streams().sendWithBackpressure(message);
     }
 
     /** Opens and closes its streams, each together with its other half. */

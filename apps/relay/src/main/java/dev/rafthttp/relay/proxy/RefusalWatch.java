@@ -1,10 +1,10 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.Route;
-import dev.rafthttp.internal.util.LogText;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,11 +1,11 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.Repeated;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RemovedMemberException;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -2,11 +2,11 @@ package dev.rafthttp.relay.traffic;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
@@ -28,18 +28,18 @@ public final class Traffic {
     private final DirectionCounts others = new DirectionCounts();
     private final LongAdder errors = new LongAdder();
     private final Tap tap;
-    private final Function<MemberId, TransportMetrics> metrics;
+    private final Function<MemberId, TransportListener> metrics;
 
     /** Counts what passes, and nothing else. */
     public Traffic() {
-        this(any -> TransportMetrics.NONE, new Tap());
+        this(any -> TransportListener.NONE, new Tap());
     }
 
     /**
      * @param metrics receive everything that the transport that proxies a member counts
      * @param tap is shown each message once, when it has come from its sender
      */
-    public Traffic(Function<MemberId, TransportMetrics> metrics, Tap tap) {
+    public Traffic(Function<MemberId, TransportListener> metrics, Tap tap) {
         this.metrics = metrics;
         this.tap = tap;
     }
@@ -88,10 +88,10 @@ public final class Traffic {
     }
 
     /** The streams of the transport that proxies a member. */
-    public TransportMetrics streamsOf(MemberId proxied) {
-        TransportMetrics counts = new TransportMetrics() {
+    public TransportListener streamsOf(MemberId proxied) {
+        TransportListener counts = new TransportListener() {
             @Override
-            public PeerMetrics forPeer(MemberId peer) {
+            public PeerListener forPeer(MemberId peer) {
                 return new StreamCounts(of(peer, proxied), of(proxied, peer));
             }
 
@@ -103,7 +103,7 @@ public final class Traffic {
         return counts.and(metrics.apply(proxied));
     }
 
-    private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerMetrics {
+    private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerListener {
         /** Reasons to drop a received message before the callback has it, and before it counts as received. */
         private static final Set<DropReason> BEFORE_THE_CALLBACK = Set.of(
                 DropReason.PROPOSALS_FULL,

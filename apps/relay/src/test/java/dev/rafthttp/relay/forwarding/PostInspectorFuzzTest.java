@@ -3,13 +3,13 @@ package dev.rafthttp.relay.forwarding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.fixture.NoConnection;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.fixture.GoldenStream;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.traffic.Traffic;

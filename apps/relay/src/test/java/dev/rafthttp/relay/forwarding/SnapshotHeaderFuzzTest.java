@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.jetty.BodyPace;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.testkit.Pieces;
@@ -43,7 +43,7 @@ public class SnapshotHeaderFuzzTest {
                 new Body(input),
                 LIMIT,
                 MemoryBudget.unlimited().open(),
-                new BodyPace(AccessLimits.OF_JVM, () -> 0),
+                new MinDataRate(AccessLimits.OF_JVM, () -> 0),
                 message -> {
                     found.add(message);
                     return message.size() % 2 == 0;

@@ -2,18 +2,18 @@ package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.relay.fixture.Relays;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -65,7 +65,7 @@ class CouplingsTest {
         }
 
         @Override
-        public CompletionStage<Void> sendWhenRoom(Message message) {
+        public CompletionStage<Void> sendWithBackpressure(Message message) {
             throw new AssertionError("nothing is sent");
         }
 

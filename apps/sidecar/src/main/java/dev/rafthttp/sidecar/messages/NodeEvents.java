@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.messages;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.MemberId;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,15 +1,15 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler.Direction;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -100,8 +100,8 @@ public final class NodeFaults {
         }
 
         @Override
-        public CompletionStage<Void> sendWhenRoom(Message message) {
-            return streams.sendWhenRoom(message);
+        public CompletionStage<Void> sendWithBackpressure(Message message) {
+            return streams.sendWithBackpressure(message);
         }
 
         @Override

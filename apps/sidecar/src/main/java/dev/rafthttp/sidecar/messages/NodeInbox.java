@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;

@@ -50,7 +50,7 @@ final class ObjectSplitter {
      * Consumes the bytes up to the end, or up to the first error.
      *
      * @throws RefusedRequestException if an object is above the limit
-     * @throws dev.rafthttp.NoRoomException if there is no capacity for it now
+     * @throws dev.rafthttp.MemoryLimitException if there is no capacity for it now
      * @throws IllegalArgumentException if there is something other than an object. It names the offset
      */
     void split(ByteBuffer bytes) {

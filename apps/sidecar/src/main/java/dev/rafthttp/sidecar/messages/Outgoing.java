@@ -1,15 +1,15 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
-import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.internal.protocol.MessageRules;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
+import dev.rafthttp.spi.relay.StreamControl;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the node's messages to its peers, after checking them. Any thread. */

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayDeque;

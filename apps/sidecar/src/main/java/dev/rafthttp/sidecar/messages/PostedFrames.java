@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.MessageDecoder;
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;
@@ -52,7 +52,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
                 throw e;
             }
             refuseForMemory(e);
-        } catch (NoRoomException e) {
+        } catch (MemoryLimitException e) {
             refuseForMemory(e);
         }
         return false;

@@ -1,10 +1,10 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.NoRoomException;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
@@ -39,7 +39,7 @@ public final class PostedJson implements RequestBody.Sink {
         } catch (IllegalArgumentException e) {
             objects.close();
             posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
-        } catch (NoRoomException e) {
+        } catch (MemoryLimitException e) {
             objects.close();
             posted.refuseForMemory(objects.objectStart(), e);
         }

@@ -8,9 +8,9 @@ import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.raftpb.Message;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -122,7 +122,7 @@ public final class PostedMessages {
     /**
      * Answers that there is no memory for a message. The caller has released what was collected of it.
      *
-     * @param cause an OutOfMemoryError or a {@link dev.rafthttp.NoRoomException}
+     * @param cause an OutOfMemoryError or a {@link dev.rafthttp.MemoryLimitException}
      */
     void refuseForMemory(long offset, Throwable cause) {
         ErrorGuard.answered(request, cause);

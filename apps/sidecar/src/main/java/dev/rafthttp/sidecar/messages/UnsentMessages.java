@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.Repeated;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.raftpb.Message;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -2,9 +2,9 @@ package dev.rafthttp.sidecar.peers;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.admin.http.PathId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.http.PathId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

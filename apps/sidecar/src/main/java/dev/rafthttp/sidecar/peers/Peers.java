@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecar.peers;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerMembership;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,11 +1,11 @@
 package dev.rafthttp.sidecar.peers;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
 import dev.rafthttp.admin.http.MemberResource;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
 import java.util.List;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;

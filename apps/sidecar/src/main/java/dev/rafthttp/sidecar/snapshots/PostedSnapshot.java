@@ -1,6 +1,10 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.ErrorGuard;
@@ -10,16 +14,12 @@ import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.MessageDecoder;
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.NoRoomException;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.FramingError;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.spi.ArrivingDatabase;
+import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread at a time reads. Any thread may end the request, also while another one reads.
  */
-final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.FrameSink {
+final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.FrameSink {
     private static final Logger LOG = LoggerFactory.getLogger(PostedSnapshot.class);
 
     private static final LogLimiter SHORTAGES = new LogLimiter(System::nanoTime);
@@ -176,7 +176,7 @@ final class PostedSnapshot extends ArrivingDatabase implements FrameDecoder.Fram
         } catch (CorruptFrameException | IllegalArgumentException e) {
             refuseFrame(HttpStatus.BAD_REQUEST_400, e.getMessage());
             return false;
-        } catch (OutOfMemoryError | NoRoomException e) {
+        } catch (OutOfMemoryError | MemoryLimitException e) {
             decoder.close();
             ErrorGuard.answered(request, e);
             busy("the message exceeds the memory limit in the heap of "

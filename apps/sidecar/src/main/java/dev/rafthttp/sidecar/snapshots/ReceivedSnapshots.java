@@ -1,10 +1,10 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStoreException;
 import java.io.IOException;
 import java.io.InputStream;

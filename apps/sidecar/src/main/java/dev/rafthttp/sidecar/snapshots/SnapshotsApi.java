@@ -2,11 +2,11 @@ package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.MessageSender;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonErrors;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

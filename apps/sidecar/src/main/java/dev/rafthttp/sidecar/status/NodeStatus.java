@@ -1,13 +1,13 @@
 package dev.rafthttp.sidecar.status;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportMonitor;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.PeerDocument;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;

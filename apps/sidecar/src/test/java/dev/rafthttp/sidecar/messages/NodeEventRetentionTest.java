@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventPages;
-import dev.rafthttp.MemberId;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package dev.rafthttp.sidecar.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.MemberId;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

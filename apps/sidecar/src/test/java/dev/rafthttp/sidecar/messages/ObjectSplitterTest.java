@@ -3,9 +3,9 @@ package dev.rafthttp.sidecar.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.NoRoomException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ class ObjectSplitterTest {
         ObjectSplitter first = large();
         first.split(unfinished.duplicate());
 
-        assertThatThrownBy(() -> large().split(unfinished)).isInstanceOf(NoRoomException.class);
+        assertThatThrownBy(() -> large().split(unfinished)).isInstanceOf(MemoryLimitException.class);
 
         first.split(StandardCharsets.UTF_8.encode("\"}"));
         assertThat(budget.bytes()).isZero();

@@ -1,5 +1,6 @@
 package dev.rafthttp.kvstore.demo;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.command.StopSignal.StoppedException;
 import dev.rafthttp.kvstore.kv.KvCluster;
@@ -10,7 +11,6 @@ import dev.rafthttp.kvstore.kv.Replica;
 import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
-import dev.rafthttp.MemberId;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
 package dev.rafthttp.kvstore.kv;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.admin.config.LoopbackUrls;
-import dev.rafthttp.admin.dashboard.ClusterDashboard;
-import dev.rafthttp.kvstore.store.MemberDisk;
-import dev.rafthttp.kvstore.store.MemoryDisk;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.config.LoopbackUrls;
+import dev.rafthttp.admin.dashboard.ClusterDashboard;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.kvstore.store.MemberDisk;
+import dev.rafthttp.kvstore.store.MemoryDisk;
+import dev.rafthttp.spi.TransportListener;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.net.URI;
 import java.util.Collection;
@@ -166,7 +166,7 @@ public final class KvCluster implements AutoCloseable {
         RaftTransport transport = transports.create(
                 config,
                 callback,
-                dashboard.map(shown -> shown.metrics(id)).orElse(TransportMetrics.NONE),
+                dashboard.map(shown -> shown.metrics(id)).orElse(TransportListener.NONE),
                 own.getPort());
         dashboard.ifPresent(shown -> shown.show(id, transport));
         return new TransportLink(transport, others, message -> dashboard.ifPresent(shown -> shown.sent(message)));

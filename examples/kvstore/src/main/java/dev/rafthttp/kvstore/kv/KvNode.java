@@ -1,12 +1,12 @@
 package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.kvstore.kv.proto.Command;
 import dev.rafthttp.kvstore.kv.proto.Put;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.microraft.MicroRaftTransport;

@@ -1,9 +1,9 @@
 package dev.rafthttp.kvstore.kv;
 
-import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.internal.server.connector.ReadyConnector;
+import dev.rafthttp.internal.util.UrlHost;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Map;

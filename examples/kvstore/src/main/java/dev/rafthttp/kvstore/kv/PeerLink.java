@@ -1,7 +1,7 @@
 package dev.rafthttp.kvstore.kv;
 
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 
 /**

@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.kv;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.spi.TransportListener;
 
 /** Makes the transports of the demo's members. */
 @FunctionalInterface
@@ -15,5 +15,5 @@ public interface TransportFactory {
      * @param metrics receive what the transport counts
      * @param port where it is to listen, on the loopback address
      */
-    RaftTransport create(TransportConfig config, RaftCallback callback, TransportMetrics metrics, int port);
+    RaftTransport create(TransportConfig config, RaftCallback callback, TransportListener metrics, int port);
 }

@@ -1,7 +1,7 @@
 package dev.rafthttp.kvstore.kv;
 
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.util.List;

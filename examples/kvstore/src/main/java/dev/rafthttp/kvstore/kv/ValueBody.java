@@ -2,7 +2,7 @@ package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.RestOfBody;
+import dev.rafthttp.internal.jetty.LingeringClose;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
@@ -30,7 +30,7 @@ final class ValueBody implements ContentReader.Sink {
     private boolean isRefused;
 
     /** Receives the rest of a refused body. Null until the refusal has been written. */
-    private volatile @Nullable RestOfBody rest;
+    private volatile @Nullable LingeringClose rest;
 
     private ValueBody(Request request, Response response, Callback callback, Consumer<ByteString> taker) {
         this.request = request;
@@ -50,7 +50,7 @@ final class ValueBody implements ContentReader.Sink {
             Components components = request.getComponents();
             refuse(
                     response,
-                    RestOfBody.lingering(
+                    LingeringClose.lingering(
                             request.getHeaders(),
                             response.getHeaders(),
                             request,
@@ -75,7 +75,7 @@ final class ValueBody implements ContentReader.Sink {
 
     @Override
     public boolean bytes(ByteBuffer arrived) throws IOException {
-        RestOfBody unwanted = rest;
+        LingeringClose unwanted = rest;
         if (unwanted != null) {
             return unwanted.bytes(arrived);
         }
@@ -95,12 +95,13 @@ final class ValueBody implements ContentReader.Sink {
     }
 
     private void refused() {
-        rest = RestOfBody.limited(connection(request), request.getComponents().getScheduler(), callback);
+        rest = LingeringClose.limited(
+                connection(request), request.getComponents().getScheduler(), callback);
         reader.resume();
     }
 
     private void unheard(Throwable cause) {
-        RestOfBody unread = new RestOfBody(connection(request), callback);
+        LingeringClose unread = new LingeringClose(connection(request), callback);
         unread.failed(cause);
         rest = unread;
         reader.resume();
@@ -108,7 +109,7 @@ final class ValueBody implements ContentReader.Sink {
 
     @Override
     public void end() {
-        RestOfBody unwanted = rest;
+        LingeringClose unwanted = rest;
         if (unwanted != null) {
             unwanted.end();
         } else {
@@ -118,7 +119,7 @@ final class ValueBody implements ContentReader.Sink {
 
     @Override
     public void failed(Throwable cause) {
-        RestOfBody unwanted = rest;
+        LingeringClose unwanted = rest;
         if (unwanted != null) {
             unwanted.failed(cause);
         } else {

@@ -1,5 +1,6 @@
 package dev.rafthttp.kvstore.node;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.LogNames;
@@ -7,11 +8,10 @@ import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.kvstore.kv.RaftGroup;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.SidecarAddress;
 import dev.rafthttp.internal.tls.TrustedCa;
+import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.sidecarclient.SidecarAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

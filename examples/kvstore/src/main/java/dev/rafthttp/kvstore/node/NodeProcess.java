@@ -1,10 +1,10 @@
 package dev.rafthttp.kvstore.node;
 
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.cli.options.MemberOptions;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvOperations;

@@ -1,8 +1,8 @@
 package dev.rafthttp.kvstore.node;
 
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.admin.config.CannotRunException;
 
 /** The member has been removed from its cluster. It stops, and must not be started again. */
 final class RemovedFromClusterException extends CannotRunException {

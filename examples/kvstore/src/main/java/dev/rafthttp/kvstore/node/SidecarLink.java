@@ -1,7 +1,7 @@
 package dev.rafthttp.kvstore.node;
 
-import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.SidecarClient;
 

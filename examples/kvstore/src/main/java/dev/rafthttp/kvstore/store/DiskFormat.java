@@ -1,10 +1,10 @@
 package dev.rafthttp.kvstore.store;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.kvstore.store.proto.StoredChunk;
 import dev.rafthttp.kvstore.store.proto.StoredEndpoint;
 import dev.rafthttp.kvstore.store.proto.StoredMembers;
 import dev.rafthttp.kvstore.store.proto.StoredTerm;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.RaftpbMapping;

@@ -1,8 +1,8 @@
 package dev.rafthttp.kvstore.store;
 
-import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.log.LogEntry;

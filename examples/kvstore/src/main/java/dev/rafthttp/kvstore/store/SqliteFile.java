@@ -1,10 +1,10 @@
 package dev.rafthttp.kvstore.store;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.kvstore.store.proto.DiskOwner;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.kvstore.store.proto.DiskOwner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package dev.rafthttp.kvstore.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.kvstore.kv.Replica;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.kvstore.kv.Replica;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -3,11 +3,11 @@ package dev.rafthttp.kvstore.kv;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftTransport;
 import dev.rafthttp.microraft.RaftpbMapping;

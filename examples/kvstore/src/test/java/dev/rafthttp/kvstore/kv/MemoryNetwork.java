@@ -1,16 +1,16 @@
 package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.TransportListener;
 import java.io.InputStream;
 import java.net.URI;
 import java.time.Instant;
@@ -38,7 +38,7 @@ public final class MemoryNetwork implements TransportFactory {
     private final Map<MessageType, Integer> delivered = new ConcurrentHashMap<>();
 
     @Override
-    public RaftTransport create(TransportConfig config, RaftCallback callback, TransportMetrics metrics, int port) {
+    public RaftTransport create(TransportConfig config, RaftCallback callback, TransportListener metrics, int port) {
         return new Endpoint(config.memberId(), callback);
     }
 

@@ -3,11 +3,11 @@ package dev.rafthttp.kvstore.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.rafthttp.kvstore.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.microraft.fixture.TextOperations;
 import io.microraft.model.log.LogEntry;
 import io.microraft.persistence.RestoredRaftState;

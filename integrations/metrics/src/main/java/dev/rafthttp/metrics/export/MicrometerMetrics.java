@@ -1,8 +1,8 @@
 package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.metrics.export.TransportCounts.Counted;
+import dev.rafthttp.spi.TransportListener;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
@@ -33,7 +33,7 @@ public final class MicrometerMetrics {
      *
      * @param local the transport's own member
      */
-    public static TransportMetrics in(MeterRegistry registry, MemberId local) {
+    public static TransportListener in(MeterRegistry registry, MemberId local) {
         return new TransportCounts(local, new Meters(registry));
     }
 

@@ -2,10 +2,10 @@ package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Counts all events of one peer. Any thread. {@link TransportCounts} shows the counts while the peer is present. */
-final class PeerCounts implements PeerMetrics {
+final class PeerCounts implements PeerListener {
     private final MemberId id;
     private final TransportCounts transport;
 

@@ -1,7 +1,7 @@
 package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.spi.TransportListener;
 import io.prometheus.metrics.model.registry.MetricType;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -51,7 +51,7 @@ public final class PrometheusMetrics implements MultiCollector {
      *
      * @param local the transport's own member. A later transport of the same member replaces the earlier one
      */
-    public TransportMetrics of(MemberId local) {
+    public TransportListener of(MemberId local) {
         TransportCounts counts = new TransportCounts(local, null);
         transports.put(local, counts);
         return counts;

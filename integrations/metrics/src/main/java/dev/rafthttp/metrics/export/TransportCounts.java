@@ -2,11 +2,11 @@ package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Counts all events of one transport, and knows its present peers. Any thread. Guarded by its own lock, which is taken
  * when a peer comes or goes, and when the counts are read.
  */
-final class TransportCounts implements TransportMetrics {
+final class TransportCounts implements TransportListener {
     private final MemberId local;
     private final @Nullable Listener listener;
     private final LongAdder toUnknown = new LongAdder();
-    private final PeerMetrics unknown = new PeerMetrics() {
+    private final PeerListener unknown = new PeerListener() {
         @Override
         public void dropped(Lane lane, MessageType type, DropReason reason) {
             toUnknown.increment();
@@ -63,13 +63,13 @@ final class TransportCounts implements TransportMetrics {
     }
 
     @Override
-    public PeerMetrics forPeer(MemberId id) {
+    public PeerListener forPeer(MemberId id) {
         return new PeerCounts(id, this);
     }
 
     /** One for all unknown members, so that their number does not matter. */
     @Override
-    public PeerMetrics forUnknown(MemberId id) {
+    public PeerListener forUnknown(MemberId id) {
         return unknown;
     }
 

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.within;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
@@ -30,7 +30,7 @@ class PrometheusMetricsTest {
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final PrometheusMetrics metrics = PrometheusMetrics.in(registry);
-    private final TransportMetrics ofA = metrics.of(A);
+    private final TransportListener ofA = metrics.of(A);
 
     private Stream<? extends DataPointSnapshot> points(String name) {
         return registry.scrape().stream()
@@ -65,7 +65,7 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldCountMessagesByLaneAndTypeWhenTheyAreSentAndReceived() {
-        PeerMetrics b = Statuses.start(ofA, B);
+        PeerListener b = Statuses.start(ofA, B);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 2, 50);
         b.sent(Lane.PIPELINE, MessageType.MsgApp, 1, 7);
@@ -83,7 +83,7 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldTellDirectionAndReasonWhenMessagesAreDropped() {
-        PeerMetrics b = Statuses.start(ofA, B);
+        PeerListener b = Statuses.start(ofA, B);
         b.dropped(Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED);
         b.droppedReceived(Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED);
         b.droppedReceived(Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED);
@@ -99,7 +99,7 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldHaveNoSeriesWhenAPeerWasRemovedOrNeverAdded() {
-        PeerMetrics b = Statuses.start(ofA, B);
+        PeerListener b = Statuses.start(ofA, B);
         b.sent(Lane.MESSAGE, MessageType.MsgVote, 1, 1);
         assertThat(series("rafthttp_sent_messages")).hasSize(1);
 
@@ -123,9 +123,9 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldAddWhatSeveralTransportsCountWhenLabelsDoNotTellThemApart() {
-        PeerMetrics fromA = Statuses.start(ofA, B);
-        PeerMetrics fromC = Statuses.start(metrics.of(C), B);
-        for (PeerMetrics b : List.of(fromA, fromC)) {
+        PeerListener fromA = Statuses.start(ofA, B);
+        PeerListener fromC = Statuses.start(metrics.of(C), B);
+        for (PeerListener b : List.of(fromA, fromC)) {
             b.sent(Lane.MESSAGE, MessageType.MsgVote, 1, 10);
             b.roundTrip(Lane.PIPELINE, 250_000);
         }
@@ -147,7 +147,7 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldCountSnapshotsAsEtcdDoesWhenTheyEnd() {
-        PeerMetrics b = Statuses.start(ofA, B);
+        PeerListener b = Statuses.start(ofA, B);
         for (int i = 0; i < 3; i++) {
             b.snapshotSending();
         }
@@ -165,7 +165,7 @@ class PrometheusMetricsTest {
     @Test
     void shouldCountEveryMessageWhenManyThreadsPostAtTheSameTime() throws InterruptedException {
         int each = 10_000;
-        PeerMetrics b = Statuses.start(ofA, B);
+        PeerListener b = Statuses.start(ofA, B);
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             Thread thread = new Thread(() -> {

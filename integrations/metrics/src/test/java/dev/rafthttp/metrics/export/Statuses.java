@@ -1,15 +1,15 @@
 package dev.rafthttp.metrics.export;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.Dialect;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.PeerMetrics;
-import dev.rafthttp.spi.TransportMetrics;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ final class Statuses {
     private Statuses() {}
 
     /** Adds an active peer, of which three messages wait in each lane. */
-    static PeerMetrics start(TransportMetrics transport, MemberId id) {
+    static PeerListener start(TransportListener transport, MemberId id) {
         LaneStatus lane = new LaneStatus(true, 3, 300, 2, 10, 8, 0, Map.of(), 0, 0, Optional.empty());
         PeerStatus status = new PeerStatus(
                 id,
@@ -35,7 +35,7 @@ final class Statuses {
                 new FollowerStatus(0, 0, 0, 0, 0, 0, 0),
                 Optional.of(new LinkStatus(true, 1.2, 61_000_000, 1_000_000, 0)),
                 Optional.of(new ProbeStatus(true, 1_000, -2_000_000)));
-        PeerMetrics peer = transport.forPeer(id);
+        PeerListener peer = transport.forPeer(id);
         peer.started(() -> status);
         return peer;
     }

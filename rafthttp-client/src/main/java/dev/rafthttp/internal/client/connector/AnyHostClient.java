@@ -19,8 +19,8 @@ public class AnyHostClient extends HttpClient {
     /** A host that Jetty accepts. No request goes there. */
     private static final String PROXY = "host.invalid";
 
-    /** Of a response, as of a request. By default Jetty collects a head until the heap is full. */
-    private static final int MAX_HEAD_BYTES = 8 << 10;
+    /** Of a response, as of a request. By default Jetty collects headers until the heap is full. */
+    private static final int MAX_HEADER_BYTES = 8 << 10;
 
     /** Makes a client over Jetty's default transport, with or without TLS. */
     public AnyHostClient() {}
@@ -67,7 +67,7 @@ public class AnyHostClient extends HttpClient {
 
     @Override
     protected void doStart() throws Exception {
-        setMaxResponseHeadersSize(MAX_HEAD_BYTES);
+        setMaxResponseHeadersSize(MAX_HEADER_BYTES);
         super.doStart();
     }
 

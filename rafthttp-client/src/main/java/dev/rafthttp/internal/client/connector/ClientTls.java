@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.internal.jetty.FollowedTls;
-import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.jetty.ReloadingTls;
+import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsReloader;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -66,7 +66,7 @@ public final class ClientTls {
 
     /** Makes a factory that uses the files as they are now, and again whenever they have changed. */
     private static SslContextFactory.Client following(TlsReloader files) {
-        return FollowedTls.follow(files, new MemberTls(files), "peers that are dialled");
+        return ReloadingTls.follow(files, new MemberTls(files), "peers that are dialled");
     }
 
     /** Fails the handshake unless the certificate is that of the member for which the connection's requests are tagged. */

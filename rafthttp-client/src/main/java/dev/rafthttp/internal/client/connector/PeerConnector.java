@@ -1,9 +1,8 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
-import dev.rafthttp.internal.jetty.ReadyEndPoint;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.FewThreads;
+import dev.rafthttp.internal.jetty.ReadyEndPoint;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -71,13 +70,13 @@ final class PeerConnector extends ClientConnector {
 
     @Override
     protected SslContextFactory.Client newSslContextFactory() {
-        return new LateTls();
+        return new LazyTls();
     }
 
     @Override
     public ClientConnectionFactory newSslClientConnectionFactory(
             SslContextFactory.Client tls, ClientConnectionFactory plain) {
-        if (tls instanceof LateTls late) {
+        if (tls instanceof LazyTls late) {
             late.makeReady();
         }
         ClientConnectionFactory factory = super.newSslClientConnectionFactory(tls, plain);
@@ -158,7 +157,7 @@ final class PeerConnector extends ClientConnector {
 
     @Override
     protected SelectorManager newSelectorManager() {
-        Executor few = new FewThreads(getExecutor(), CONNECTION_THREADS);
+        Executor few = new LimitedExecutor(getExecutor(), CONNECTION_THREADS);
         return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
             @Override
             protected void execute(Runnable task) {

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.client.connector;
 
-import com.alipay.sofa.jraft.entity.Task;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;

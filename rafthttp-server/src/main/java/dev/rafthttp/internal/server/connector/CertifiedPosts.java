@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server.connector;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.jetty.RestOfBody;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.jetty.LingeringClose;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
@@ -88,7 +88,7 @@ public final class CertifiedPosts extends Handler.Wrapper {
         }
         response.setStatus(Refusal.CERTIFICATE_MISMATCH.status());
         response.getHeaders().put(Protocol.CLUSTER_ID, cluster.toString());
-        Callback rest = RestOfBody.lingering(
+        Callback rest = LingeringClose.lingering(
                 request.getHeaders(),
                 response.getHeaders(),
                 request,

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server.connector;
 
-import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsReloader;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import org.eclipse.jetty.io.EndPoint;

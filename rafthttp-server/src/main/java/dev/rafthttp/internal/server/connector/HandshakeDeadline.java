@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server.connector;
 
-import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

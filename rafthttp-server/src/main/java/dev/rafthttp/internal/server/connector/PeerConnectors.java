@@ -34,7 +34,7 @@ public final class PeerConnectors implements AutoCloseable {
     private final Optional<ServerTls> tls;
     private final AcceptedChannels accepted = new AcceptedChannels();
     private final List<ServerConnector> connectors = new CopyOnWriteArrayList<>();
-    private final Visitors visitors;
+    private final ConnectionLimiter limiter;
 
     /**
      * @param http the settings that only this owner needs; the others are set here
@@ -54,7 +54,7 @@ public final class PeerConnectors implements AutoCloseable {
         this.idleTimeout = idleTimeout;
         this.tls = tls.map(files -> new ServerTls(files, nanoTime));
         tls.ifPresent(files -> files.watch(new TrustSweep(this::endPoints, false, files)));
-        this.visitors = new Visitors(access, nanoTime);
+        this.limiter = new ConnectionLimiter(access, nanoTime);
     }
 
     /**
@@ -63,7 +63,7 @@ public final class PeerConnectors implements AutoCloseable {
      * @param mayBeMember whether a member could have sent a request. Such a request never waits because of other clients
      */
     public Handler before(Predicate<Request> mayBeMember, Handler handler) {
-        return visitors.before(
+        return limiter.before(
                 mayBeMember, tls.map(outer -> outer.before(handler)).orElse(handler));
     }
 
@@ -76,7 +76,7 @@ public final class PeerConnectors implements AutoCloseable {
         ServerConnector connector = new ReadyConnector(server, new HttpConnectionFactory(http));
         tls.ifPresent(outer -> outer.addTo(connector));
         connector.addBean(accepted);
-        visitors.addTo(connector);
+        limiter.addTo(connector);
         connector.setHost(host);
         connector.setPort(port);
         connector.setIdleTimeout(idleTimeout.toMillis());
@@ -108,7 +108,7 @@ public final class PeerConnectors implements AutoCloseable {
 
     /** How many connections were closed because of limits, by reason. Reasons that never applied are absent. */
     public SortedMap<String, Long> refused() {
-        SortedMap<String, Long> refused = visitors.refused();
+        SortedMap<String, Long> refused = limiter.refused();
         tls.map(ServerTls::failedHandshakes)
                 .filter(count -> count > 0)
                 .ifPresent(count -> refused.put("handshake", count));
@@ -117,7 +117,7 @@ public final class PeerConnectors implements AutoCloseable {
 
     /** How many requests were answered with a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
-        return visitors.refusedRequests();
+        return limiter.refusedRequests();
     }
 
     /** Closes the connections that remain after the connectors were stopped. */

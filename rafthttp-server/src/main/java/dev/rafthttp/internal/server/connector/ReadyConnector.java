@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.internal.jetty.ReadyEndPoint;
-import dev.rafthttp.internal.util.FewThreads;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
@@ -27,7 +27,7 @@ import org.eclipse.jetty.util.thread.TryExecutor;
  *
  * <p>Jetty gives each of these tasks to the pool at once. If an unauthenticated client opens or loses a thousand connections together, or
  * sends a byte on each, the selector starts up to 200 threads for them, and the messages of all members wait until it has
- * done so. {@link Visitors#before} gives the requests to the pool when their heads are complete.
+ * done so. {@link ConnectionLimiter#before} gives the requests to the pool when their heads are complete.
  */
 public final class ReadyConnector extends ServerConnector {
     /**
@@ -50,7 +50,7 @@ public final class ReadyConnector extends ServerConnector {
     /** The connector's executor. When a request has ended, Jetty gives it the connection, to read the next head. */
     private record Threads(Executor pool, Executor few) implements TryExecutor {
         Threads(Executor pool) {
-            this(pool, new FewThreads(pool, CONNECTION_THREADS));
+            this(pool, new LimitedExecutor(pool, CONNECTION_THREADS));
         }
 
         @Override

@@ -1,9 +1,8 @@
 package dev.rafthttp.internal.server.connector;
 
-import dev.rafthttp.sidecarclient.ServerSentEvents.Event;
+import dev.rafthttp.internal.tls.PeerNotAllowedException;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.tls.PeerNotAllowedException;
 import java.net.SocketAddress;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;

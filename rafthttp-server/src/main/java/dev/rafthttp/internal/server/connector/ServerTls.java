@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.server.connector;
 
-import dev.rafthttp.internal.jetty.FollowedTls;
+import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -30,7 +30,7 @@ public final class ServerTls {
         refused = new RefusedHandshakes(nanoTime);
         trust = new ClientTrust(Optional.of(files));
         tls.setNeedClientAuth(files.files().clientCertAuth());
-        FollowedTls.follow(files, tls, "clients that dial");
+        ReloadingTls.follow(files, tls, "clients that dial");
         // Otherwise the first connector would own it, and end the TLS of all others when that connector
         // stops. It holds no thread.
         LifeCycle.start(tls);

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 /**
  * Limits how many snapshots are received at the same time, and how often one may begin. Each snapshot may hold a
  * thread, and leave a file. No sender can take all slots from the others. Senders that do not name themselves
- * in the head count as one.
+ * in the headers count as one.
  *
  * <p>Any thread. Guarded by its own lock.
  */
@@ -52,7 +52,7 @@ public final class SnapshotSlots {
     /**
      * Takes a slot, which is given back with {@link #free}.
      *
-     * @param peer the sender of the snapshot; empty if the head does not name it
+     * @param peer the sender of the snapshot; empty if the headers do not name it
      * @return why there is no slot, in words; empty if one was taken
      */
     public synchronized Optional<String> take(Optional<MemberId> peer) {

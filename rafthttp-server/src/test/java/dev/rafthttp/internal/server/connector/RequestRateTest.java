@@ -3,7 +3,7 @@ package dev.rafthttp.internal.server.connector;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.internal.server.connector.Visitors.Reason;
+import dev.rafthttp.internal.server.connector.ConnectionLimiter.Reason;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpStatus;
@@ -88,23 +88,23 @@ class RequestRateTest {
     void shouldAnswerRequestsThatHaveWaited() throws Exception {
         // For this clock, all requests come at the same moment.
         AccessLimits limits = new AccessLimits(CONNECTIONS, 8, Duration.ofMinutes(1), 0, PER_SECOND);
-        Visitors visitors = new Visitors(limits, () -> 0);
+        ConnectionLimiter limiter = new ConnectionLimiter(limits, () -> 0);
         Server server = new Server();
         LocalConnector connector = new LocalConnector(server);
-        visitors.addTo(connector);
+        limiter.addTo(connector);
         server.addConnector(connector);
-        server.setHandler(visitors.before(request -> false, new Responses()));
+        server.setHandler(limiter.before(request -> false, new Responses()));
         server.start();
         try {
             for (int i = 0; i < RequestRate.IN_A_ROW; i++) {
                 assertThat(connector.getResponse("GET / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
             }
-            assertThat(visitors.refused()).isEmpty();
+            assertThat(limiter.refused()).isEmpty();
 
             assertThat(connector.getResponse("GET / HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
             assertThat(connector.getResponse("GET /unknown HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 404 ");
 
-            assertThat(visitors.count(Reason.TOO_FAST)).isEqualTo(2);
+            assertThat(limiter.count(Reason.TOO_FAST)).isEqualTo(2);
         } finally {
             server.stop();
         }

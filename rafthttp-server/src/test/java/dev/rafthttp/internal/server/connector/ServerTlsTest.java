@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server.connector;
 
-import com.alipay.sofa.jraft.entity.Task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.BufferedReader;

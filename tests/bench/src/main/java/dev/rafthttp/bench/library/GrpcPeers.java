@@ -1,8 +1,8 @@
 package dev.rafthttp.bench.library;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.kv.PeerLink;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;

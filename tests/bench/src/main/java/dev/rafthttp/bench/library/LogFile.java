@@ -1,8 +1,8 @@
 package dev.rafthttp.bench.library;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.kvstore.kv.KvOperations;
 import dev.rafthttp.kvstore.store.MemberDisk;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.RaftpbMapping;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.LogEntry;

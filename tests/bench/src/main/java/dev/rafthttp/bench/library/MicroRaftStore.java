@@ -1,12 +1,12 @@
 package dev.rafthttp.bench.library;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.kv.RaftGroup;
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package dev.rafthttp.bench.link;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;

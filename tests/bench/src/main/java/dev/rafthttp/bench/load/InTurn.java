@@ -1,7 +1,7 @@
 package dev.rafthttp.bench.load;
 
-import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.rafthttp.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

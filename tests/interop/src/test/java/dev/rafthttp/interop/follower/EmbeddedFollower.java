@@ -1,13 +1,13 @@
 package dev.rafthttp.interop.follower;
 
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.TransportStatus;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;

@@ -115,10 +115,10 @@ class OutOfMemoryIT {
         byte[] stream = chunk(Sidecars.frame(fromPeer(MessageType.MsgVote).build()));
         byte[] snapshot = snapshot(fromPeer(MessageType.MsgSnap));
         return Stream.of(
-                Endpoint.get(PEERS, "/raft/probing", "server.MemberAnswers.probing"),
-                Endpoint.get(PEERS, "/version", "server.MemberAnswers.version"),
-                Endpoint.get(PEERS, "/members", "server.MemberAnswers.members"),
-                Endpoint.get(PEERS, "/downgrade/enabled", "server.MemberAnswers.downgradeEnabled"),
+                Endpoint.get(PEERS, "/raft/probing", "server.MemberEndpoints.probing"),
+                Endpoint.get(PEERS, "/version", "server.MemberEndpoints.version"),
+                Endpoint.get(PEERS, "/members", "server.MemberEndpoints.members"),
+                Endpoint.get(PEERS, "/downgrade/enabled", "server.MemberEndpoints.downgradeEnabled"),
                 Endpoint.of(PEERS, "POST /raft" + FROM_PEER, vote, "codec.DecodedSize.of", 204),
                 Endpoint.of(PEERS, "POST /raft/snapshot" + FROM_PEER, snapshot, "codec.DecodedSize.of", 204),
                 Endpoint.of(

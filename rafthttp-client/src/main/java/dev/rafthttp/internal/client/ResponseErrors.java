@@ -1,0 +1,125 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.IncompatibleVersionException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.Refusal.Asked;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import java.net.URI;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+
+/** Turns a peer's refusal into the error that it stands for, by the table of {@link Refusal}. */
+final class ResponseErrors {
+    private static final int SHOWN_CHARACTERS = 200;
+
+    /** The headers that say how a response came over its connection. They are not part of what the peer says. */
+    private static final Set<HttpHeader> OF_ONE_HOP = EnumSet.of(
+            HttpHeader.CONNECTION,
+            HttpHeader.KEEP_ALIVE,
+            HttpHeader.PROXY_AUTHENTICATE,
+            HttpHeader.TRANSFER_ENCODING,
+            HttpHeader.CONTENT_LENGTH,
+            HttpHeader.TRAILER,
+            HttpHeader.UPGRADE);
+
+    private ResponseErrors() {}
+
+    /**
+     * @param ours this member's cluster
+     * @param body the text of the response, possibly empty
+     */
+    static RaftTransportException of(
+            Asked asked, ClusterId ours, MemberId peer, URI url, int status, HttpFields headers, String body) {
+        String who = "peer " + peer + " at " + url;
+        String text = body.strip();
+        return switch (Refusal.meaning(asked, ours, headers::get, status, text)) {
+            case REMOVED ->
+                new RemovedMemberException(
+                        peer, who + " says that this member has been removed from the cluster (" + status + ")");
+            case INCOMPATIBLE_VERSION ->
+                new IncompatibleVersionException(who + " does not work with this member's version");
+            case OTHER_CLUSTER ->
+                new ClusterMismatchException(
+                        who + " belongs to another cluster, " + shortened(headers.get(Protocol.CLUSTER_ID)));
+            case OTHER_MEMBER -> new ClusterMismatchException(who + " is another member than the one that was dialled");
+            case OTHER_DIALECT ->
+                new IncompatibleVersionException(
+                        who + " has this member configured with the other dialect, and does not take its streams");
+            case TOO_LARGE -> new FrameTooLargeException(who + " does not take a message of this size (413)");
+            case UNREACHABLE ->
+                new PeerUnreachableException(who + " answered " + status + " \"" + shortened(text) + "\""
+                        + (Refusal.isFromMember(ours, headers::get) ? "" : " without the ID of cluster " + ours));
+        };
+    }
+
+    /** @param body the text of the response, possibly empty */
+    static RaftTransportException ofPost(ClusterId ours, MemberId peer, URI url, Response response, String body) {
+        return of(Asked.POST, ours, peer, url, response.getStatus(), response.getHeaders(), body);
+    }
+
+    /** @param body the text of the response, possibly empty */
+    static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Response response, String body) {
+        RaftTransportException refusal =
+                of(Asked.STREAM, ours, peer, url, response.getStatus(), response.getHeaders(), body);
+        refusal.initCause(new RefusalResponse(response.getStatus(), headers(response), body));
+        return refusal;
+    }
+
+    /** Whether a response has the status of a success, and comes from a member of our cluster. */
+    static boolean isSuccess(ClusterId ours, Response response, int success) {
+        return response.getStatus() == success && Refusal.isFromMember(ours, response.getHeaders()::get);
+    }
+
+    /** Keeps the connection of a response only if that is a success. Call when its headers have arrived. */
+    static void closeUnlessSuccess(ClusterId ours, Response response, int success) {
+        if (!isSuccess(ours, response, success)) {
+            AnyHostClient.closeAfter(response);
+        }
+    }
+
+    private static Map<String, List<String>> headers(Response response) {
+        return response.getHeaders().stream()
+                .filter(field -> field.getHeader() == null || !OF_ONE_HOP.contains(field.getHeader()))
+                .collect(Collectors.groupingBy(
+                        HttpField::getName,
+                        LinkedHashMap::new,
+                        Collectors.mapping(HttpField::getValue, Collectors.toList())));
+    }
+
+    /** Why a stream was not accepted, with or without a response. */
+    static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Result result, ResponseText body) {
+        Response response = result.getResponse();
+        if (response != null && response.getStatus() != 0 && response.getStatus() != HttpStatus.OK_200) {
+            return ofStream(ours, peer, url, response, body.toString());
+        }
+        Throwable failure = result.getFailure();
+        return new PeerUnreachableException(
+                "peer " + peer + " cannot be reached at " + url + ": " + Failures.brief(failure), failure);
+    }
+
+    private static String shortened(String text) {
+        String line = LogText.oneLine(text);
+        return line.length() <= SHOWN_CHARACTERS ? line : line.substring(0, SHOWN_CHARACTERS) + "…";
+    }
+}

@@ -1,0 +1,48 @@
+package dev.rafthttp.internal.jetty;
+
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.tls.TlsProtocol;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Configures the TLS of a Jetty client or server from the files and options of peer TLS, and again when the files
+ * change. Open connections keep the context with which they began.
+ */
+public final class ReloadingTls {
+    private static final Logger LOG = LoggerFactory.getLogger(ReloadingTls.class);
+
+    private ReloadingTls() {}
+
+    /**
+     * Sets a factory up with the files as they are now, and again whenever they have changed.
+     *
+     * @param tls not started yet
+     * @param connections names the connections in the log, such as "peers that are dialled"
+     */
+    public static <T extends SslContextFactory> T follow(TlsReloader files, T tls, String connections) {
+        TlsProtocol protocol = files.files().protocol();
+        tls.setIncludeProtocols(protocol.javaVersions());
+        if (!protocol.cipherSuites().isEmpty()) {
+            // Jetty's list of weak cipher suites would remove some that the user has chosen.
+            tls.setExcludeCipherSuites();
+            tls.setIncludeCipherSuites(protocol.javaCipherSuites());
+        }
+        files.follow(context -> use(tls, context, connections));
+        return tls;
+    }
+
+    private static void use(SslContextFactory tls, SSLContext context, String connections) {
+        if (!tls.isRunning()) {
+            tls.setSslContext(context);
+            return;
+        }
+        try {
+            tls.reload(same -> same.setSslContext(context));
+        } catch (Exception e) {
+            LOG.error("the changed files of TLS cannot be used for {}", connections, e);
+        }
+    }
+}

@@ -1,0 +1,17 @@
+package dev.rafthttp;
+
+/**
+ * Everything that is being received already takes all the memory that it may. The stream or post that needed more is
+ * ended. It may succeed later.
+ */
+public final class MemoryLimitException extends RaftTransportException {
+
+    public MemoryLimitException(String message) {
+        super(message);
+    }
+
+    /** The heap itself had no room. */
+    public MemoryLimitException(String message, OutOfMemoryError cause) {
+        super(message, cause);
+    }
+}

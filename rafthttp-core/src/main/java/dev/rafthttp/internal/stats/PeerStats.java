@@ -1,0 +1,581 @@
+package dev.rafthttp.internal.stats;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.FollowerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler.Direction;
+import java.net.URI;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The stats of one peer. Every event between this member and the peer is entered here once, by the class that notices
+ * it. The stats counts the event, passes it to the metrics, logs it, and tells the coupler and Raft.
+ *
+ * <p>Any thread. No method blocks. {@link #sent} and {@link #received} are on the message path, called by a
+ * {@link BatchCounter}, and neither lock nor allocate. The metrics and the coupler must not throw: they are given to the statistics with their guards.
+ */
+public class PeerStats {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerStats.class);
+
+    /** Lines per interval about streams. A member that restarts twice needs this many; more lines tell nothing new. */
+    private static final int STREAM_LINES = 12;
+
+    /** About a minute of link heartbeats at the default interval. */
+    private static final int ROUND_TRIPS = 128;
+
+    private final MemberId peer;
+    private final Supplier<List<URI>> urls;
+    private final Dialect dialect;
+    private final TransportListener transportMetrics;
+    private final PeerListener metrics;
+    private final StreamCoupler coupler;
+    private final RaftReports reports;
+    private final Clock clock;
+    private final LaneStats[] lanes;
+    private final FollowerStats follower = new FollowerStats();
+    private final LongAdder received = new LongAdder();
+    private final LongAdder impersonated = new LongAdder();
+    private final Activity activity;
+    private final UnreachableReporter outage;
+    private final SlowPeerDetector delay;
+    private final DropLog dropLog;
+    private final LogLimiter processLog;
+    private volatile boolean closed;
+    private volatile @Nullable ProbeStatus probe;
+
+    /** False for etcd's dialect, and for a peer whose acknowledgements do not count link heartbeats. */
+    private volatile boolean hasStreamRoundTrips;
+
+    /** The counts and the log limit of one lane. */
+    private static final class LaneStats {
+        private final LaneCounters account = new LaneCounters();
+        private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
+        private final LogLimiter streamLog;
+
+        LaneStats(Clock clock) {
+            streamLog = new LogLimiter(clock::nanoTime, STREAM_LINES);
+        }
+    }
+
+    /**
+     * Opens an empty stats.
+     *
+     * @param config names this member, and says when a peer is slow
+     * @param urls where the peer is now, for log lines
+     * @param dialect decides which member dials the peer's streams
+     */
+    public PeerStats(
+            TransportConfig config,
+            MemberId peer,
+            Supplier<List<URI>> urls,
+            Dialect dialect,
+            TransportListener metrics,
+            StreamCoupler coupler,
+            RaftReports reports,
+            Scheduler scheduler) {
+        this.peer = peer;
+        this.urls = urls;
+        this.dialect = dialect;
+        this.transportMetrics = metrics;
+        this.metrics = metrics.forPeer(peer);
+        this.coupler = coupler;
+        this.reports = reports;
+        this.clock = scheduler;
+        this.lanes =
+                Stream.of(Lane.values()).map(lane -> new LaneStats(scheduler)).toArray(LaneStats[]::new);
+        this.activity = new Activity(scheduler, this.metrics);
+        this.outage = new UnreachableReporter(scheduler, peer, this.metrics, reports);
+        this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
+        this.dropLog = new DropLog(config.memberId(), peer, scheduler);
+        this.processLog = new LogLimiter(scheduler::nanoTime);
+    }
+
+    private LaneCounters account(Lane lane) {
+        return book(lane).account;
+    }
+
+    private LaneStats book(Lane lane) {
+        return lanes[lane.ordinal()];
+    }
+
+    // Messages to the peer.
+
+    /**
+     * Messages are being written: they were encoded for a stream, or the post of one has begun.
+     *
+     * @param messages how many there are, all of this type
+     * @param bytes the size of their frames or of the post
+     */
+    public void sent(Lane lane, MessageType type, int messages, long bytes) {
+        account(lane).sent(messages);
+        metrics.sent(lane, type, messages, bytes);
+    }
+
+    /** The peer has confirmed messages of a stream. */
+    public void delivered(Lane lane, long messages) {
+        account(lane).delivered(messages);
+    }
+
+    /** A stream has closed, or a post has failed, and nobody knows whether the peer has these messages. */
+    public void inDoubt(Lane lane, long messages) {
+        if (messages > 0) {
+            account(lane).inDoubt(messages);
+            metrics.inDoubt(lane, messages);
+            if (lane != Lane.PIPELINE && !closed) {
+                delay.lost(clock.nanoTime());
+            }
+        }
+    }
+
+    /** A message to the peer is dropped. */
+    public void dropped(Lane lane, Message m, DropReason reason) {
+        account(lane).dropped(reason);
+        metrics.dropped(lane, m.getType(), reason);
+        boolean isPostsEnd = reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE;
+        if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
+            reports.snapshot(peer, SnapshotStatus.FAILURE);
+        }
+        if (!closed && reason != DropReason.PAUSED) {
+            outage.lost();
+            dropLog.sending(lane, m, reason);
+        }
+    }
+
+    /**
+     * The operating system has all bytes of a stream's batch.
+     *
+     * @param msgApps how many of its messages are MsgApp
+     */
+    public void written(long tookNanos, int msgApps) {
+        follower.succeeded(tookNanos, msgApps);
+    }
+
+    /** A stream closed before the operating system had all bytes of these MsgApp. */
+    public void unwritten(int msgApps) {
+        follower.failed(msgApps);
+    }
+
+    // Streams to the peer.
+
+    /** A stream to the peer is attached. */
+    public void attached(StreamType type) {
+        // The peer may have restarted with another version.
+        hasStreamRoundTrips = false;
+        streamLine(type)
+                .ifPresent(
+                        end -> LOG.info("attached the {} stream to peer {} at {}{}", type.label(), peer, place(), end));
+        metrics.attached(type.lane());
+        reachable();
+        coupler.opened(peer, type, Direction.OUTBOUND);
+    }
+
+    /** A stream to the peer that was attached has closed. */
+    public void detached(StreamType type, Throwable cause) {
+        metrics.detached(type.lane());
+        delay.detached(type.lane());
+        failure(type.lane(), cause);
+        activity.detached();
+        if (!closed) {
+            streamLine(type)
+                    .ifPresent(end -> LOG.warn(
+                            "lost the {} stream to peer {} at {}: {}; {}{}",
+                            type.label(),
+                            peer,
+                            place(),
+                            cause.getMessage(),
+                            dialect == Dialect.PUSH ? "dialling again" : "waiting until the peer dials",
+                            end));
+            outage.lost();
+        }
+        coupler.closed(peer, type, Direction.OUTBOUND, cause);
+    }
+
+    /** A stream to the peer that was attached has ended properly, because this member opens it again. */
+    public void finished(StreamType type, Throwable cause) {
+        metrics.detached(type.lane());
+        activity.detached();
+        coupler.closed(peer, type, Direction.OUTBOUND, cause);
+    }
+
+    /**
+     * A lane failed because of this member: its encoder, its sink, or other code of the transport threw an exception.
+     */
+    public void failed(StreamType type, Throwable cause) {
+        metrics.failed(type.lane());
+        countIfError(cause);
+        LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
+    }
+
+    /** A dial of one of the peer's streams failed. */
+    public void dialFailed(StreamType type, URI url, RaftTransportException cause) {
+        failure(type.lane(), cause);
+        outage.dialFailed();
+        LOG.debug("peer {} cannot be dialled at {} for the {} lane: {}", peer, url, type.label(), cause.getMessage());
+        coupler.refused(peer, type, cause);
+    }
+
+    /** A link heartbeat of a stream was answered. */
+    public void roundTrip(StreamType type, long nanos) {
+        if (!hasStreamRoundTrips) {
+            hasStreamRoundTrips = true;
+            delay.detached(Lane.PIPELINE);
+        }
+        book(type.lane()).roundTrips.record(nanos);
+        delay.roundTrip(type.lane(), nanos);
+        metrics.roundTrip(type.lane(), nanos);
+    }
+
+    /** The oldest message of a lane has waited for so long. */
+    public void waited(StreamType type, long nanos) {
+        delay.waited(type.lane(), nanos);
+    }
+
+    // Posts to the peer, with and without data.
+
+    /** The peer has taken a message that was posted. */
+    public void posted(Message m, long tookNanos) {
+        account(Lane.PIPELINE).delivered(1);
+        if (isMsgApp(m)) {
+            follower.succeeded(tookNanos, 1);
+        }
+        activity.posted();
+        outageEnded();
+        if (m.getType() == MessageType.MsgSnap) {
+            reports.snapshot(peer, SnapshotStatus.FINISH);
+        }
+    }
+
+    /** The peer answered a post, and has not taken its message. */
+    public void postRefused(Message m, RaftTransportException cause) {
+        dropped(Lane.PIPELINE, m, DropReason.REFUSED);
+        if (cause instanceof RemovedMemberException removed) {
+            reports.removed(removed);
+        }
+        postEnded(m, cause);
+    }
+
+    /**
+     * A post was not answered.
+     *
+     * @param begun whether a part of it may have been written
+     */
+    public void postFailed(Message m, boolean begun, Throwable cause) {
+        if (begun) {
+            inDoubt(Lane.PIPELINE, 1);
+        } else {
+            dropped(Lane.PIPELINE, m, DropReason.UNREACHABLE);
+        }
+        postEnded(m, cause);
+    }
+
+    private void postEnded(Message m, Throwable cause) {
+        if (isMsgApp(m)) {
+            follower.failed(1);
+        }
+        failure(Lane.PIPELINE, cause);
+        countIfError(cause);
+        activity.postFailed();
+        if (m.getType() == MessageType.MsgSnap) {
+            reports.snapshot(peer, SnapshotStatus.FAILURE);
+        }
+        if (!closed) {
+            outage.lost();
+            LOG.debug("a post of {} to peer {} failed: {}", m.getType(), peer, cause.toString());
+        }
+    }
+
+    private static boolean isMsgApp(Message m) {
+        return m.getType() == MessageType.MsgApp;
+    }
+
+    /** A snapshot with its data begins to be sent. One of the next three methods tells how that ended. */
+    public void snapshotSending() {
+        metrics.snapshotSending();
+    }
+
+    /**
+     * The peer has stored a snapshot, and its Raft has the message.
+     *
+     * @param bytes of the message and the snapshot data
+     */
+    public void snapshotSent(Message m, long bytes, long tookNanos) {
+        metrics.snapshotSent(bytes, tookNanos);
+        posted(m, tookNanos);
+    }
+
+    /**
+     * The peer answered, and has not taken a snapshot.
+     *
+     * @param bytes how many were handed to the network
+     */
+    public void snapshotRefused(Message m, long bytes, RaftTransportException cause) {
+        metrics.snapshotSendFailed(bytes);
+        postRefused(m, cause);
+    }
+
+    /**
+     * The post of a snapshot failed.
+     *
+     * @param begun whether it is unknown if the peer has the snapshot. If false, nothing of it was written
+     * @param bytes how many were handed to the network
+     */
+    public void snapshotFailed(Message m, boolean begun, long bytes, RaftTransportException cause) {
+        metrics.snapshotSendFailed(bytes);
+        postFailed(m, begun, cause);
+    }
+
+    // Messages and streams from the peer.
+
+    /**
+     * Messages of the peer were given to Raft or to the queue of proposals.
+     *
+     * @param messages how many there were, all of this type
+     * @param bytes the size of their frames or of the post
+     */
+    public void received(Lane lane, MessageType type, int messages, long bytes) {
+        received.add(messages);
+        metrics.received(lane, type, messages, bytes);
+    }
+
+    /** A message of the peer is dropped instead of given to Raft. A refused post is logged where it is answered. */
+    public void droppedReceived(Lane lane, Message m, DropReason reason) {
+        account(lane).dropped(reason);
+        metrics.droppedReceived(lane, m.getType(), reason);
+        switch (reason) {
+            case PAUSED, CLOSED -> {}
+            case PROPOSALS_FULL -> dropLog.received(lane, m, reason);
+            default -> {
+                if (lane != Lane.PIPELINE) {
+                    dropLog.refused(lane, m, reason);
+                }
+            }
+        }
+    }
+
+    /** Raft failed to take a message of the peer. A failed post is logged where it is answered. */
+    public void processFailed(Lane lane, MessageType type, Throwable failure) {
+        metrics.processFailed(lane, type);
+        long suppressed = lane == Lane.PIPELINE ? -1 : processLog.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "Raft failed to take {} from peer {} ({} lane); {} more like it since the last such line",
+                    type,
+                    peer,
+                    lane.label(),
+                    suppressed,
+                    failure);
+        }
+    }
+
+    /** A stream that the peer writes is accepted. */
+    public void accepted() {
+        if (dialect == Dialect.ETCD) {
+            reachable();
+        }
+    }
+
+    /** A stream that the peer writes is open. */
+    public void begun(StreamType type) {
+        coupler.opened(peer, type, Direction.INBOUND);
+    }
+
+    /** As {@link StreamCoupler#whenReadable}. */
+    public CompletionStage<Void> whenReadable(StreamType type) {
+        return coupler.whenReadable(peer, type);
+    }
+
+    /** An accepted stream that the peer writes has closed. */
+    public void ended(StreamType type, Throwable cause) {
+        countIfError(cause);
+        if (dialect == Dialect.ETCD) {
+            activity.detached();
+        }
+        coupler.closed(peer, type, Direction.INBOUND, cause);
+    }
+
+    /** A stream of the peer brought bytes that are not a frame. */
+    public void corrupt(StreamType type) {
+        metrics.corrupt(type.lane());
+    }
+
+    /** Another member's certificate came with a request in the peer's name, which was refused. */
+    public void impersonated() {
+        impersonated.increment();
+        metrics.impersonated();
+    }
+
+    /** A snapshot with its data begins to arrive. One of the next two methods tells how that ended. */
+    public void snapshotReceiving() {
+        metrics.snapshotReceiving();
+    }
+
+    /** A snapshot is stored, and Raft has its message. */
+    public void snapshotReceived(long bytes, long tookNanos) {
+        metrics.snapshotReceived(bytes, tookNanos);
+    }
+
+    /** A snapshot did not arrive completely, or was refused. */
+    public void snapshotReceiveFailed(long bytes) {
+        metrics.snapshotReceiveFailed(bytes);
+    }
+
+    // The peer as a whole.
+
+    /** The peer has been added. It may have been removed meanwhile. */
+    public void started(Supplier<PeerStatus> status) {
+        metrics.started(status);
+        if (closed) {
+            metrics.closed();
+        }
+    }
+
+    /** The peer was probed. */
+    public void probed(ProbeStatus status) {
+        probe = status;
+        if (status.healthy()) {
+            metrics.roundTrip(Lane.PIPELINE, status.roundTripNanos());
+            if (!hasStreamRoundTrips) { // Nothing else shows a round trip.
+                delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
+            }
+        }
+    }
+
+    /** Judges whether the peer is slow, and reports a change. To be called several times per second. */
+    public void evaluate() {
+        delay.evaluate(clock.nanoTime()).filter(changed -> !closed).ifPresent(this::slowness);
+    }
+
+    private void slowness(LinkStatus now) {
+        if (now.slow()) {
+            LOG.warn("peer {} is slow: {}", peer, now);
+        } else {
+            LOG.info("peer {} is no longer slow: {}", peer, now);
+        }
+        reports.slow(peer, now);
+    }
+
+    /** The peer has been removed, or the transport is closing. From now on, Raft is told only how snapshots end. */
+    public void close() {
+        closed = true;
+        outage.close();
+        activity.close();
+        metrics.closed();
+    }
+
+    private void reachable() {
+        activity.attached();
+        outageEnded();
+    }
+
+    private void outageEnded() {
+        outage.ended();
+        dropLog.reached();
+    }
+
+    private String place() {
+        return urls.get().stream().map(URI::toString).collect(Collectors.joining(", "));
+    }
+
+    private void countIfError(Throwable cause) {
+        if (Failures.isByError(cause)) {
+            transportMetrics.exchangeFailed();
+        }
+    }
+
+    private void failure(Lane lane, Throwable cause) {
+        account(lane).failed(clock.now(), cause);
+    }
+
+    /**
+     * Whether to log a line about a stream that opened or closed. Only some of many lines are logged.
+     *
+     * @return the end of the line, which tells how many lines were left out; empty if this line is not to be logged
+     */
+    public Optional<String> streamLine(StreamType type) {
+        long suppressed = book(type.lane()).streamLog.acquire();
+        if (suppressed < 0) {
+            return Optional.empty();
+        }
+        return Optional.of(suppressed == 0 ? "" : "; " + suppressed + " more such lines since the last");
+    }
+
+    // Questions about the entries.
+
+    /** The counts of a lane. The parameters after the lane are what only the lane itself knows. */
+    public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long underWay) {
+        LaneStats book = book(lane);
+        return book.account.status(
+                attached,
+                queuedMessages,
+                queuedBytes,
+                underWay,
+                book.roundTrips.quantile(0.5),
+                book.roundTrips.quantile(0.99));
+    }
+
+    /** How long it takes to hand MsgApp to the network. */
+    public FollowerStatus follower() {
+        return follower.status();
+    }
+
+    /** How long messages to the peer take; empty before the first judgement. */
+    public Optional<LinkStatus> link() {
+        return delay.status();
+    }
+
+    /** How many messages of the peer were given to Raft. */
+    public long received() {
+        return received.sum();
+    }
+
+    /** How many requests in the peer's name were refused because of their certificates. */
+    public long impersonations() {
+        return impersonated.sum();
+    }
+
+    /** The time since which the peer has been active; empty if it is not active. */
+    public Optional<Instant> activeSince() {
+        return activity.since();
+    }
+
+    /** The result of the last probe; empty before the first. */
+    public Optional<ProbeStatus> probe() {
+        return Optional.ofNullable(probe);
+    }
+
+    @Override
+    public String toString() {
+        return "stats of peer " + peer + ", " + received + " messages received"
+                + activeSince().map(since -> ", active since " + since).orElse(", not active");
+    }
+}

@@ -1,0 +1,52 @@
+package dev.rafthttp.spi.relay;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The response with which a peer refused a stream, for a relay that passes it on. It is the cause of the exception that
+ * says what the response means.
+ */
+public final class RefusalResponse extends Exception {
+    private final int status;
+    private final transient Map<String, List<String>> headers;
+    private final String body;
+
+    /**
+     * @param headers by name, in the order of the response; without those that are for one hop only
+     * @param body text, of which the end may be missing if it is longer than a member's own
+     */
+    public RefusalResponse(int status, Map<String, List<String>> headers, String body) {
+        super("status " + status, null, false, false);
+        this.status = status;
+        Map<String, List<String>> copy = new LinkedHashMap<>();
+        headers.forEach((name, values) -> copy.put(name, new ArrayList<>(values)));
+        this.headers = copy;
+        this.body = body;
+    }
+
+    public int status() {
+        return status;
+    }
+
+    /** The values of each header, by its name. */
+    public Map<String, List<String>> headers() {
+        return headers;
+    }
+
+    public String body() {
+        return body;
+    }
+
+    /** The first value of a header, whose name may have any case; null if there is none. */
+    public @Nullable String header(String name) {
+        return headers.entrySet().stream()
+                .filter(header -> header.getKey().equalsIgnoreCase(name))
+                .flatMap(header -> header.getValue().stream())
+                .findFirst()
+                .orElse(null);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.rafthttp.internal.stats;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.raftpb.MessageType;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BatchCounterTest {
+    private final List<String> entries = new ArrayList<>();
+    private final BatchCounter tally = new BatchCounter(
+            Lane.MESSAGE,
+            (lane, type, messages, bytes) -> entries.add(lane + " " + type + " " + messages + " " + bytes));
+
+    @Test
+    void shouldMakeOneEntryWhenMessagesOfOneTypeFollowEachOther() {
+        tally.add(MessageType.MsgHeartbeat, 10);
+        tally.add(MessageType.MsgHeartbeat, 20);
+        assertThat(entries).isEmpty();
+
+        tally.add(MessageType.MsgVote, 3);
+        assertThat(entries).containsExactly("MESSAGE MsgHeartbeat 2 30");
+
+        tally.enter();
+        assertThat(entries).containsExactly("MESSAGE MsgHeartbeat 2 30", "MESSAGE MsgVote 1 3");
+    }
+
+    @Test
+    void shouldMakeNoEntryWhenNothingWasCountedSinceTheLast() {
+        tally.enter();
+        tally.add(MessageType.MsgVote, 3);
+        tally.enter();
+        tally.enter();
+        tally.add(MessageType.MsgVote, 4);
+        tally.enter();
+
+        assertThat(entries).containsExactly("MESSAGE MsgVote 1 3", "MESSAGE MsgVote 1 4");
+    }
+}

@@ -1,0 +1,453 @@
+package dev.rafthttp.internal.server.connector;
+
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogLimiter;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.EofException;
+import org.eclipse.jetty.server.AbstractConnector;
+import org.eclipse.jetty.server.Components;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connections at a member's peer port: to whom each belongs, and which are closed when there are too many.
+ *
+ * <p>A connection is an unauthenticated client's until a peer has sent a request on it. If unauthenticated clients have too
+ * many, the address with the most of them loses its least recently used one. A member says who it is within a moment, and
+ * therefore gets in while others hold connections open; docs/adr/0020. Jetty's own limit would accept nobody until a
+ * connection is closed.
+ *
+ * <p>Requests that no member would send count against the rate of their address. All others count only against their own
+ * connection, so that no other client can delay them; docs/adr/0043.
+ *
+ * <p>Any thread. Guarded by its own lock, which is not held while a connection is closed.
+ */
+public final class ConnectionLimiter implements Connection.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimiter.class);
+
+    private static final String TRACKED = TrackedConnection.class.getName();
+    private static final String LIMITER = ConnectionLimiter.class.getName();
+
+    /** A slow head is noticed up to this much later than allowed. */
+    private static final long TICK_MILLIS = 500;
+
+    /** If no waiting request gets one of the few threads for this time, or twice as much, there are more threads. */
+    private static final long THREAD_WAIT_MILLIS = 25;
+
+    private final AccessLimits limits;
+    private final LongSupplier nanoTime;
+    private final RequestRate rate;
+    private final Map<Integer, Long> refusedRequests = new ConcurrentHashMap<>();
+    private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
+    private final Map<Reason, LogLimiter> logs = new EnumMap<>(Reason.class);
+
+    // Guarded by this. The sets of unauthenticated clients have the least recently used connection first.
+    private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
+    private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
+    private final Map<String, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
+    private final Map<Object, Set<TrackedConnection>> byMember = new HashMap<>();
+    private boolean isTicking;
+    private @Nullable Scheduler scheduler;
+
+    /** Why a connection was closed, or a request had to wait. */
+    enum Reason {
+        TOO_MANY("there are too many connections of unauthenticated clients, and its address has the most"),
+        TOO_MANY_FROM_ADDRESS(
+                "there are too many connections of unauthenticated clients from its address, and it is the oldest"),
+        TOO_MANY_OF_MEMBER("its member has too many connections"),
+        SLOW_HEADERS("the headers of its request did not arrive in time"),
+        TOO_FAST("its sender sends too many requests per second");
+
+        private final String text;
+
+        Reason(String text) {
+            this.text = text;
+        }
+    }
+
+    public ConnectionLimiter(AccessLimits limits, LongSupplier nanoTime) {
+        this.limits = limits;
+        this.nanoTime = nanoTime;
+        this.rate = new RequestRate(limits.requestsPerSecond());
+        for (Reason reason : Reason.values()) {
+            counts.put(reason, new LongAdder());
+            logs.put(reason, new LogLimiter(nanoTime));
+        }
+    }
+
+    /** Counts the connections of a connector. Called before it starts; several connectors of a server may share this. */
+    public synchronized void addTo(AbstractConnector connector) {
+        scheduler = connector.getScheduler();
+        connector.addEventListener(this);
+    }
+
+    /**
+     * Stands before all other handlers of the server. Notes which connections are in use, lets the requests of a sender wait
+     * that sends too many, and gives all others to as few of the server's threads as they need.
+     *
+     * @param mayBeMember whether a member could have sent a request
+     */
+    public Handler before(Predicate<Request> mayBeMember, Handler handler) {
+        return new Entrance(mayBeMember, handler);
+    }
+
+    private final class Entrance extends Handler.Wrapper {
+        private final Executor threads = LimitedExecutor.growing(
+                task -> getServer().getThreadPool().execute(task),
+                Math.max(2, Runtime.getRuntime().availableProcessors()),
+                look -> getServer().getScheduler().schedule(look, THREAD_WAIT_MILLIS, TimeUnit.MILLISECONDS));
+
+        private final Predicate<Request> mayBeMember;
+
+        Entrance(Predicate<Request> mayBeMember, Handler handler) {
+            super(handler);
+            this.mayBeMember = mayBeMember;
+        }
+
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) throws Exception {
+            long waitNanos = begun(request, response, mayBeMember);
+            Components server = request.getComponents();
+            Runnable later = () -> handleLate(request, response, callback);
+            if (waitNanos > 0) {
+                server.getScheduler().schedule(() -> threads.execute(later), waitNanos, TimeUnit.NANOSECONDS);
+            } else if (request.getConnectionMetaData().getConnector() instanceof ReadyConnector) {
+                // This may be one of the few threads that read heads, and some requests hold their thread for long.
+                threads.execute(later);
+            } else {
+                return super.handle(request, response, callback);
+            }
+            return true;
+        }
+
+        /** Does what Jetty does around {@link #handle}. */
+        private void handleLate(Request request, Response response, Callback callback) {
+            if (!request.getConnectionMetaData().getConnection().getEndPoint().isOpen()) {
+                callback.failed(new EofException("closed while its request waited"));
+                return;
+            }
+            try {
+                if (!super.handle(request, response, callback)) {
+                    Response.writeError(request, response, callback, HttpStatus.NOT_FOUND_404);
+                }
+            } catch (Exception | Error e) {
+                Response.writeError(request, response, callback, e);
+            }
+        }
+    }
+
+    /** With TLS, Jetty calls this twice: for the TLS connection, and for the HTTP connection within it. */
+    @Override
+    public void onOpened(Connection connection) {
+        TrackedConnection tracked = enter(outermost(connection.getEndPoint()));
+        if (connection instanceof ConnectionMetaData http) {
+            tracked.readBy(connection);
+            http.setAttribute(TRACKED, tracked);
+            http.setAttribute(LIMITER, this);
+        }
+    }
+
+    private TrackedConnection enter(EndPoint endPoint) {
+        TrackedConnection excess;
+        Reason reason;
+        TrackedConnection tracked;
+        synchronized (this) {
+            TrackedConnection known = all.get(endPoint);
+            if (known != null) {
+                return known;
+            }
+            tracked = new TrackedConnection(
+                    endPoint,
+                    addressOf(endPoint.getRemoteSocketAddress()),
+                    nanoTime.getAsLong(),
+                    new RequestRate(limits.requestsPerSecond()));
+            all.put(endPoint, tracked);
+            unauthenticated.add(tracked);
+            Set<TrackedConnection> neighbours =
+                    unauthenticatedByAddress.computeIfAbsent(tracked.address, any -> new LinkedHashSet<>());
+            neighbours.add(tracked);
+            boolean isAddressFull = neighbours.size() > limits.unauthenticatedPerAddress();
+            if (!isAddressFull
+                    && unauthenticated.size() <= limits.unauthenticated()
+                    && all.size() <= limits.connections()) {
+                tickLater();
+                return tracked;
+            }
+            reason = isAddressFull ? Reason.TOO_MANY_FROM_ADDRESS : Reason.TOO_MANY;
+            excess = isAddressFull ? neighbours.iterator().next() : oldestOfBusiestAddress();
+            forget(excess);
+        }
+        close(excess, reason);
+        return tracked;
+    }
+
+    private TrackedConnection oldestOfBusiestAddress() {
+        int most = unauthenticatedByAddress.values().stream()
+                .mapToInt(Set::size)
+                .max()
+                .orElseThrow();
+        return unauthenticated.stream()
+                .filter(each -> unauthenticatedByAddress
+                                .getOrDefault(each.address, Set.of())
+                                .size()
+                        == most)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Moves a connection to the end of the order in which those of unauthenticated clients are closed. */
+    private synchronized void used(TrackedConnection tracked) {
+        Set<TrackedConnection> neighbours = unauthenticatedByAddress.get(tracked.address);
+        if (neighbours != null && neighbours.remove(tracked)) {
+            neighbours.add(tracked);
+            unauthenticated.remove(tracked);
+            unauthenticated.add(tracked);
+        }
+    }
+
+    @Override
+    public synchronized void onClosed(Connection connection) {
+        TrackedConnection tracked = all.get(connection.getEndPoint());
+        if (tracked != null) {
+            forget(tracked);
+        }
+    }
+
+    private synchronized void forget(TrackedConnection tracked) {
+        all.remove(tracked.endPoint);
+        if (tracked.member == null) {
+            unauthenticated.remove(tracked);
+            remove(unauthenticatedByAddress, tracked.address, tracked);
+        } else {
+            remove(byMember, tracked.member, tracked);
+        }
+    }
+
+    private static <K> void remove(Map<K, Set<TrackedConnection>> rooms, K key, TrackedConnection tracked) {
+        Set<TrackedConnection> room = rooms.get(key);
+        if (room != null && room.remove(tracked) && room.isEmpty()) {
+            rooms.remove(key);
+        }
+    }
+
+    private static EndPoint outermost(EndPoint endPoint) {
+        EndPoint outer = endPoint;
+        while (outer instanceof EndPoint.Wrapper wrapper) {
+            outer = wrapper.unwrap();
+        }
+        return outer;
+    }
+
+    private static String addressOf(SocketAddress remote) {
+        return remote instanceof InetSocketAddress inet && inet.getAddress() != null
+                ? inet.getAddress().getHostAddress()
+                : String.valueOf(remote);
+    }
+
+    /** Notes that a connection is in use. Returns how long its request has to wait. */
+    private long begun(Request request, Response response, Predicate<Request> mayBeMember) {
+        if (!(request.getConnectionMetaData().getAttribute(TRACKED) instanceof TrackedConnection tracked)) {
+            return 0;
+        }
+        tracked.requestBegun();
+        used(tracked);
+        Request.addCompletionListener(request, failure -> {
+            tracked.requestEnded();
+            int status = response.getStatus();
+            if (HttpStatus.isClientError(status) || HttpStatus.isServerError(status)) {
+                refusedRequests.merge(status, 1L, Long::sum);
+            }
+        });
+        long waitNanos = rate.isLimited() ? waitNanos(tracked, request, mayBeMember.test(request)) : 0;
+        if (waitNanos > 0) {
+            count(Reason.TOO_FAST, tracked);
+        }
+        return waitNanos;
+    }
+
+    private long waitNanos(TrackedConnection tracked, Request request, boolean mayBeMember) {
+        long now = nanoTime.getAsLong();
+        if (!mayBeMember) {
+            return rate.waitNanos(tracked.address, 1, now);
+        }
+        // WIRE: a member posts as often as its clients write or renew leases. It needs a GET a few times per second.
+        return tracked.rate.waitNanos(tracked.address, HttpMethod.POST.is(request.getMethod()) ? 0 : 1, now);
+    }
+
+    /**
+     * The body of a request was none that a member sends: it was not decoded, or would have become too large. Its
+     * connection and its address have used up as much of their rates as with many requests.
+     *
+     * @return whether the sender has now sent more than its rate allows
+     */
+    public static boolean unusable(ConnectionMetaData connection) {
+        return connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter
+                && connection.getAttribute(TRACKED) instanceof TrackedConnection tracked
+                && limiter.unusable(tracked);
+    }
+
+    private boolean unusable(TrackedConnection tracked) {
+        if (!rate.isLimited()) {
+            return false;
+        }
+        long now = nanoTime.getAsLong();
+        tracked.rate.unusable(tracked.address, now);
+        return rate.unusable(tracked.address, now);
+    }
+
+    /**
+     * A peer has sent a request. Its connection is the member's from now on.
+     *
+     * @param member the member's ID, or another user of the server that is not an unauthenticated client
+     * @return false if the member uses all the connections that it may have. The request must then be refused
+     */
+    public static boolean admit(Object member, ConnectionMetaData connection) {
+        return !(connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter)
+                || limiter.admit(member, connection.getConnection().getEndPoint());
+    }
+
+    /** The same for the connections of one server. */
+    boolean admit(Object member, EndPoint endPoint) {
+        Optional<TrackedConnection> unused = Optional.empty();
+        synchronized (this) {
+            TrackedConnection tracked = all.get(outermost(endPoint));
+            if (tracked == null || member.equals(tracked.member)) {
+                // Closed meanwhile, or known already.
+                return true;
+            }
+            Set<TrackedConnection> room = byMember.getOrDefault(member, Set.of());
+            if (room.size() >= limits.connectionsPerMember()) {
+                unused = room.stream().filter(each -> !each.isInUse()).findFirst();
+                if (unused.isEmpty()) {
+                    count(Reason.TOO_MANY_OF_MEMBER, tracked);
+                    return false;
+                }
+                forget(unused.get());
+            }
+            forget(tracked);
+            tracked.member = member;
+            all.put(tracked.endPoint, tracked);
+            byMember.computeIfAbsent(member, any -> new LinkedHashSet<>()).add(tracked);
+        }
+        unused.ifPresent(each -> close(each, Reason.TOO_MANY_OF_MEMBER));
+        return true;
+    }
+
+    private void close(TrackedConnection tracked, Reason reason) {
+        count(reason, tracked);
+        tracked.endPoint.close();
+    }
+
+    private void count(Reason reason, TrackedConnection tracked) {
+        Objects.requireNonNull(counts.get(reason)).increment();
+        long suppressed = Objects.requireNonNull(logs.get(reason)).acquire();
+        if (suppressed < 0) {
+            return;
+        }
+        if (reason == Reason.TOO_FAST) {
+            LOG.warn(
+                    "delayed a request from {}: {}; {} more since the last such line",
+                    tracked.address,
+                    reason.text,
+                    suppressed);
+        } else {
+            LOG.warn(
+                    "refused a connection from {}: {}; {} more since the last such line",
+                    tracked.address,
+                    reason.text,
+                    suppressed);
+        }
+    }
+
+    /** How many connections were closed, or their requests refused or delayed, for a reason. */
+    long count(Reason reason) {
+        return Objects.requireNonNull(counts.get(reason)).sum();
+    }
+
+    /** How many requests were answered with a status of 400 or above, by status. */
+    SortedMap<Integer, Long> refusedRequests() {
+        return new TreeMap<>(refusedRequests);
+    }
+
+    /** How many connections were closed, or their requests refused or delayed, by reason. Reasons that never applied are absent. */
+    public SortedMap<String, Long> refused() {
+        SortedMap<String, Long> refused = new TreeMap<>();
+        counts.forEach((reason, count) -> {
+            if (count.sum() > 0) {
+                refused.put(reason.name().toLowerCase(Locale.ROOT), count.sum());
+            }
+        });
+        return refused;
+    }
+
+    /** One timer serves all connections, and none runs while there is no connection. */
+    private synchronized void tickLater() {
+        Scheduler timer = scheduler;
+        if (timer != null && !isTicking && !all.isEmpty()) {
+            timer.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+            // Not before: if there is no memory to schedule the tick, the next connection tries again.
+            isTicking = true;
+        }
+    }
+
+    private void tick() {
+        try {
+            closeLate();
+            rate.forgetSilent(nanoTime.getAsLong());
+        } finally {
+            synchronized (this) {
+                isTicking = false;
+                tickLater();
+            }
+        }
+    }
+
+    /** Closes the connections whose heads are late. */
+    void closeLate() {
+        long now = nanoTime.getAsLong();
+        List<TrackedConnection> late;
+        synchronized (this) {
+            late = all.values().stream()
+                    .filter(each ->
+                            each.areHeadersLate(now, limits.headerTimeout().toNanos()))
+                    .toList();
+            late.forEach(this::forget);
+        }
+        late.forEach(each -> close(each, Reason.SLOW_HEADERS));
+    }
+
+    @Override
+    public synchronized String toString() {
+        return all.size() + " connections, " + unauthenticated.size() + " of unauthenticated clients";
+    }
+}
