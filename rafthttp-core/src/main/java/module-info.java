@@ -34,6 +34,7 @@ module dev.rafthttp.core {
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
+            dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
 }

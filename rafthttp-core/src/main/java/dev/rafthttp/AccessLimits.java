@@ -1,7 +1,6 @@
 package dev.rafthttp;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import dev.rafthttp.internal.config.TransportConfig;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +34,7 @@ public record AccessLimits(
     /** Two streams, etcd's four posts, a snapshot and a probe are eight for each member, and there are few dozens. */
     private static final int DEFAULT_CONNECTIONS = 4096;
 
-    /** {@link TransportConfig#pipelineInFlight} is at most 64, and there are streams, a snapshot and a probe. */
+    /** At most 64 posts are in flight, and there are streams, a snapshot and a probe. */
     private static final int DEFAULT_PER_MEMBER = 80;
 
     private static final Duration DEFAULT_HEADER_TIMEOUT = Duration.ofSeconds(10);

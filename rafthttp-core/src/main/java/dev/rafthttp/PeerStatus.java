@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.internal.config.TransportConfig;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -112,7 +111,7 @@ public record PeerStatus(
      * @param slow whether the peer is slow. It becomes slow when the score reaches 1, and is well again when the score is
      *     below 0.5
      * @param score the higher one of two quotients: how much longer than usual messages take, divided by
-     *     {@link TransportConfig#slowDelay}; and {@code lostStreams}, divided by 3. Rounded down to hundredths
+     *     the builder's {@code slowDelay}; and {@code lostStreams}, divided by 3. Rounded down to hundredths
      * @param delayNanos how long a message takes now until the peer has confirmed it, in nanoseconds: the median of the
      *     last round trips of link heartbeats on the slower lane, and of how long messages waited before. In
      *     {@link Dialect#ETCD}, whose streams confirm nothing, the round trips are those of probes

@@ -1,13 +1,22 @@
 package dev.rafthttp;
 
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.AsyncSnapshotData;
+import java.io.InputStream;
+import java.net.URI;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
 /**
  * Carries Raft messages between this member and its peers; etcd's {@code rafthttp.Transporter}. It decides nothing
  * about Raft.
  *
- * <p>It consists of four interfaces, so that code which needs only one of them can ask for just that. All methods may
+ * <p> All methods may
  * be called from any thread. Peers can be added before {@link #start}, but are dialled only after it.
  */
-public interface RaftTransport extends MessageSender, PeerMembership, TransportMonitor, PeerPausing, AutoCloseable {
+public interface RaftTransport extends AutoCloseable {
 
     /**
      * Starts the transport: it listens, if it has an address, and dials its peers.
@@ -16,6 +25,120 @@ public interface RaftTransport extends MessageSender, PeerMembership, TransportM
      * @throws IllegalStateException if the transport has already been started or closed
      */
     void start();
+
+    /**
+     * Sends one message to the member in its {@code to} field. Neither blocks nor throws. A message that cannot be
+     * queued is dropped, counted, and reported with {@link RaftCallback#reportUnreachable}. Messages with
+     * {@code to = 0} are ignored, because Raft uses 0 for messages to itself.
+     *
+     * <p>Messages that one thread sends arrive in the order of the calls if they are of the same class (urgent or bulk)
+     * and use the same stream. Each message arrives at most once, and unchanged.
+     */
+    void send(Message message);
+
+    /**
+     * Sends messages in order, each as {@link #send(Message)} does, but as a batch: all are queued first, and then each lane is
+     * flushed once. Small messages to one peer therefore leave in one write per lane. A list that is longer than a
+     * queue is written in parts, as far as the lane is idle and the socket takes them at once; what does not fit then is dropped.
+     */
+    void send(List<Message> messages);
+
+    /**
+     * Sends a snapshot with its data, on a connection of its own; etcd's {@code SendSnapshot}. Does not block.
+     * Threads of the transport read the snapshot data, as fast as the peer takes it, into one buffer of 64 KiB.
+     *
+     * <p>The result is reported with {@link RaftCallback#reportSnapshot}, exactly once. A failure is also reported with
+     * {@link RaftCallback#reportUnreachable}. The snapshot fails in these cases:
+     *
+     * <ul>
+     *   <li>the peer refuses it, or makes no progress for the configured snapshot timeout;
+     *   <li>the peer is unknown, paused or removed, or too many snapshots are already being sent to it;
+     *   <li>the transport is closed.
+     * </ul>
+     *
+     * @param message a MsgSnap to the member in its {@code to} field
+     * @param data read by one thread at a time, and always closed. It may be closed while a read blocks; the read
+     *     should then end. The snapshot fails if the snapshot data cannot be read, or does not have {@code size} bytes. A
+     *     data that arrives over a network can be an {@link AsyncSnapshotData}, for which no thread waits
+     * @param size the size of the snapshot data in bytes, or -1 if it is unknown
+     * @return completed when the peer has stored the snapshot data and its Raft has taken the message, or exceptionally with
+     *     a {@link RaftTransportException}. In both cases {@code data} has been closed. Completed on one of the
+     *     transport's threads
+     * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1. {@code data}
+     *     is then not closed
+     */
+    CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
+
+    /**
+     * Adds a peer with the configured dialect, and begins to dial it. Does nothing if the peer has already been added.
+     *
+     * @param urls the peer's URLs, one or more, of the form {@code http://host:port} or {@code https://host:port}. They
+     *     are tried in turn
+     * @throws IllegalArgumentException if a URL has another form, if there is none, or if {@code id} is this member's
+     *     own
+     */
+    void addPeer(MemberId id, List<URI> urls);
+
+    /**
+     * Adds a peer with a given dialect, and otherwise as {@link #addPeer(MemberId, List)}.
+     *
+     * @param dialect decides which of the two members dials the streams. If the members do not agree, all messages are
+     *     posted
+     */
+    void addPeer(MemberId id, List<URI> urls, Dialect dialect);
+
+    /**
+     * Changes the URLs of a peer. Streams and snapshots to a URL that is no longer listed are closed, and so are incoming
+     * streams whose certificate is not for the new URLs.
+     *
+     * @throws IllegalArgumentException if there is no such peer, or the URLs are not as in {@link #addPeer}
+     */
+    void updatePeer(MemberId id, List<URI> urls);
+
+    /** Closes a peer's streams, in both directions, and forgets the peer. Does nothing if there is no such peer. */
+    void removePeer(MemberId id);
+
+    /** Removes every peer and remote. */
+    void removeAllPeers();
+
+    /**
+     * Adds a member that is not a peer yet, but needs messages to catch up; etcd's {@code AddRemote}. It is reached
+     * only by the pipeline. Does nothing if the member is already a peer or remote. A later {@link #addPeer} replaces
+     * the remote.
+     *
+     * @throws IllegalArgumentException as {@link #addPeer}
+     */
+    void addRemote(MemberId id, List<URI> urls);
+
+    /** The time since which a peer has been active; empty if the peer is not active, or is unknown. */
+    Optional<Instant> activeSince(MemberId id);
+
+    /** How many peers are active now. */
+    int activePeers();
+
+    /** The status of the transport and of all its peers. */
+    TransportStatus status();
+
+    /**
+     * Drops every message to and from a peer until {@link #resume(MemberId)}, as a broken network would. The peer's
+     * streams stay open.
+     *
+     * @throws IllegalArgumentException if there is no such peer
+     */
+    void pause(MemberId id);
+
+    /** Pauses all present peers. */
+    void pause();
+
+    /**
+     * Ends {@link #pause(MemberId)}.
+     *
+     * @throws IllegalArgumentException if there is no such peer
+     */
+    void resume(MemberId id);
+
+    /** Resumes every peer. */
+    void resume();
 
     /**
      * Closes all streams, ends all threads, and releases all sockets and buffers, within the configured time. Messages

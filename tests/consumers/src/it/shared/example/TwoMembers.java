@@ -3,7 +3,6 @@ package example;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
@@ -63,13 +62,12 @@ public final class TwoMembers {
     }
 
     private static JettyRaftTransport member(MemberId id, BlockingQueue<Message> inbox) {
-        TransportConfig config = TransportConfig.builder(id, ClusterId.parse("cafe")).build();
-        JettyRaftTransport transport = JettyRaftTransport.builder(config, message -> {
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, ClusterId.parse("cafe"))
+                .listen("127.0.0.1", 0)
+                .build(message -> {
                     inbox.add(message);
                     return RaftCallback.TAKEN;
-                })
-                .listen("127.0.0.1", 0)
-                .build();
+                });
         transport.start();
         return transport;
     }

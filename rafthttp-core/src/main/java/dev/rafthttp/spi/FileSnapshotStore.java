@@ -104,7 +104,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
             for (int read = data.read(buffer); read >= 0; read = data.read(buffer)) {
                 if (bytes >= nextLook) {
-                    checkConnectionLimit();
+                    checkFits();
                     nextLook = bytes + BETWEEN_LOOKS;
                 }
                 ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read);
@@ -118,7 +118,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /** Looks at the folder each time, because whoever reads snapshot data may delete it without this store. */
-    private void checkConnectionLimit() throws IOException {
+    private void checkFits() throws IOException {
         FileStore disk = Files.getFileStore(folder);
         long keptFree = keptFree(disk);
         if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {

@@ -3,15 +3,18 @@ package dev.rafthttp.spi;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.function.Supplier;
 
 /**
- * The counters of one peer. Any thread may call them, also several at once. {@code sent} and {@code received} are called on
- * the message path, once for all messages of a type that were written or read together.
+ * Follows what happens between this member and one peer, for metrics, events or a relay. Any thread may call it, also several at
+ * once; the events of one lane's streams in one direction come in order. No method may block. {@code sent} and {@code received} are
+ * called on the message path, once for all messages of a type that were written or read together.
  */
 public interface PeerListener {
-    /** Counts nothing. */
+    /** Ignores everything. */
     PeerListener NONE = new PeerListener() {};
 
     /**
@@ -54,11 +57,21 @@ public interface PeerListener {
     /** Raft failed to take a message that came from the peer. */
     default void processFailed(Lane lane, MessageType type) {}
 
-    /** A stream to the peer was attached. */
-    default void attached(Lane lane) {}
+    /** A stream is open. */
+    default void streamOpened(StreamType type, Direction direction) {}
 
-    /** A stream to the peer closed. */
-    default void detached(Lane lane) {}
+    /**
+     * A stream has closed. An inbound stream may close before it has been reported as open.
+     *
+     * @param cause a {@link Reopening} if it has ended properly, and the next stream is expected at once
+     */
+    default void streamClosed(StreamType type, Direction direction, Throwable cause) {}
+
+    /** A dial of a stream failed, or was given up. */
+    default void dialFailed(StreamType type, RaftTransportException cause) {}
+
+    /** The peer announces its version: in its request for a stream, or in its response to one. */
+    default void versionAnnounced(ServerVersion version) {}
 
     /**
      * A stream to the peer was closed because of this member: its encoder, its sink or other code threw an exception.

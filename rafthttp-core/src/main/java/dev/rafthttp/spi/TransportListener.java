@@ -3,18 +3,18 @@ package dev.rafthttp.spi;
 import dev.rafthttp.MemberId;
 
 /**
- * The user's metrics, to which the transport reports what it counts. Implementations must be thread-safe and fast. If
+ * Follows what a transport does, for metrics or events. Implementations must be thread-safe and fast. If
  * one throws an exception, the exception is logged, and has no other effect.
  *
  * @see PeerListener
  */
 @FunctionalInterface
 public interface TransportListener {
-    /** Counts nothing. */
+    /** Ignores everything. */
     TransportListener NONE = id -> PeerListener.NONE;
 
     /**
-     * The counters of one peer. The transport calls this once when the peer is added, so that no message has to look
+     * The listener for one peer. The transport calls this once when the peer is added, so that no message has to look
      * them up. IDs come from the configuration, never from a request.
      */
     PeerListener forPeer(MemberId id);
@@ -26,15 +26,10 @@ public interface TransportListener {
     default void exchangeFailed() {}
 
     /**
-     * The counters of a member that is not a peer, to which Raft sends a message. The transport calls this for every
+     * The listener for a member that is not a peer, to which Raft sends a message. The transport calls this for every
      * such message, which is then {@linkplain PeerListener#dropped dropped}.
      */
     default PeerListener forUnknown(MemberId id) {
         return forPeer(id);
-    }
-
-    /** Metrics that report everything to these metrics first, and then to others. */
-    default TransportListener and(TransportListener others) {
-        return new BothMetrics(this, others);
     }
 }

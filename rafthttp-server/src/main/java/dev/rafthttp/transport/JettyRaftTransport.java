@@ -1,85 +1,223 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.client.PeerManager;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RemotePolicy;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.server.RaftHttpServer;
-import dev.rafthttp.internal.server.RaftServlets;
-import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.server.ListeningTransport;
+import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStore;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.tls.PeerTls;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A whole transport over Jetty: a {@link PeerManager}, which sends, that also listens. Both halves share one
- * {@link TransportRuntime}.
+ * A {@link RaftTransport} on Jetty.
  *
- * <p>With {@link Builder#listen} it has its own Jetty server. Without, it listens nowhere by itself, and
- * {@link #mountOn} puts its servlets into the user's server. A node that only sends needs {@link PeerManager} alone.
+ * <pre>{@code
+ * RaftTransport transport = JettyRaftTransport.builder(new MemberId(1), new ClusterId(0xcafe))
+ *         .listen("10.0.0.1", 2380)
+ *         .peer(new MemberId(2), "http://10.0.0.2:2380")
+ *         .build(message -> {
+ *             inbox.add(message);
+ *             return RaftCallback.TAKEN;
+ *         });
+ * transport.start();
+ * }</pre>
+ *
+ * <p>With {@link Builder#listen} it has a Jetty server of its own. Otherwise {@link #mountOn} puts its servlets into the user's
+ * server. Any thread.
  */
-public final class JettyRaftTransport extends PeerManager {
-    private static final Logger LOG = LoggerFactory.getLogger(JettyRaftTransport.class);
+public final class JettyRaftTransport implements RaftTransport {
 
-    private final TransportRuntime runtime;
-    private final RaftServlets servlets;
-    private final RaftHttpServer server;
+    private final ListeningTransport transport;
 
-    private JettyRaftTransport(Builder builder) {
-        this(
-                builder,
-                new TransportRuntime(
-                        builder.config, builder.callback, builder.metrics, builder.coupler, builder.received));
+    private JettyRaftTransport(ListeningTransport transport) {
+        this.transport = transport;
     }
 
-    private JettyRaftTransport(Builder builder, TransportRuntime runtime) {
-        super(runtime);
-        this.runtime = runtime;
-        servlets = new RaftServlets(runtime.environment(), registry(), builder.snapshotReceiver, runtime.tls());
-        server = new RaftHttpServer(runtime, servlets, builder.addresses);
+    /** Begins to configure the transport of one member of one cluster. Every option has a default. */
+    public static Builder builder(MemberId member, ClusterId cluster) {
+        return new Builder(member, cluster);
+    }
+
+    /** Where the transport listens, with the ports that were taken; empty before {@link #start}, or if it listens nowhere. */
+    public List<URI> urls() {
+        return transport.urls();
     }
 
     /**
-     * Begins to configure a transport.
+     * Puts the transport's servlets, {@code /raft} and below, into a user's own server. Until {@link #start} they respond with 503.
      *
-     * @param callback the Raft node
+     * <p>The connections are that server's, so it has to limit them: of {@link Builder#access} only the minimum rate of bodies
+     * applies, and a warning says so. Its connector also does the TLS handshake. If {@link Builder#tls} requires client
+     * certificates, the connector must ask for them, and the transport checks them by its own files. Over HTTP/2, a stream that
+     * ends resets only its own HTTP/2 stream.
+     *
+     * @param context must be at the root, because peers expect {@code /raft} there. The idle timeout of its server must be longer
+     *     than {@link Builder#streamTimeout}
      */
-    public static Builder builder(TransportConfig config, RaftCallback callback) {
-        return new Builder(config, callback);
+    public void mountOn(ServletContextHandler context) {
+        transport.mountOn(context);
     }
 
-    /** Configures what {@link TransportConfig} does not cover. Not thread-safe. */
-    public static final class Builder {
-        private final TransportConfig config;
-        private final RaftCallback callback;
-        private final List<InetSocketAddress> addresses = new ArrayList<>();
-        private TransportListener metrics = TransportListener.NONE;
-        private StreamCoupler coupler = StreamCoupler.NONE;
-        private MemoryBudget received = new MemoryBudget(HeapLimits.OF_JVM.receiveBytes());
-        private SnapshotReceiver snapshotReceiver = SnapshotReceiver.NONE;
+    /** Dials, fills and closes single streams, for a relay with a {@link Builder#coupler}. */
+    public StreamControl streams() {
+        return transport.streams();
+    }
 
-        private Builder(TransportConfig config, RaftCallback callback) {
-            this.config = config;
-            this.callback = callback;
+    /** How many connections {@link Builder#access} has closed, by reason, such as {@code slow_headers}. Counts of 0 are absent. */
+    public SortedMap<String, Long> refusedConnections() {
+        return transport.refusedConnections();
+    }
+
+    /** How many requests got a response with a status of 400 or above, by status. */
+    public SortedMap<Integer, Long> refusedRequests() {
+        return transport.refusedRequests();
+    }
+
+    @Override
+    public void start() {
+        transport.start();
+    }
+
+    @Override
+    public void send(Message message) {
+        transport.send(message);
+    }
+
+    @Override
+    public void send(List<Message> messages) {
+        transport.send(messages);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
+        return transport.sendSnapshot(message, data, size);
+    }
+
+    @Override
+    public void addPeer(MemberId id, List<URI> urls) {
+        transport.addPeer(id, urls);
+    }
+
+    @Override
+    public void addPeer(MemberId id, List<URI> urls, Dialect dialect) {
+        transport.addPeer(id, urls, dialect);
+    }
+
+    @Override
+    public void updatePeer(MemberId id, List<URI> urls) {
+        transport.updatePeer(id, urls);
+    }
+
+    @Override
+    public void removePeer(MemberId id) {
+        transport.removePeer(id);
+    }
+
+    @Override
+    public void removeAllPeers() {
+        transport.removeAllPeers();
+    }
+
+    @Override
+    public void addRemote(MemberId id, List<URI> urls) {
+        transport.addRemote(id, urls);
+    }
+
+    @Override
+    public Optional<Instant> activeSince(MemberId id) {
+        return transport.activeSince(id);
+    }
+
+    @Override
+    public int activePeers() {
+        return transport.activePeers();
+    }
+
+    @Override
+    public TransportStatus status() {
+        return transport.status();
+    }
+
+    @Override
+    public void pause(MemberId id) {
+        transport.pause(id);
+    }
+
+    @Override
+    public void pause() {
+        transport.pause();
+    }
+
+    @Override
+    public void resume(MemberId id) {
+        transport.resume(id);
+    }
+
+    @Override
+    public void resume() {
+        transport.resume();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+
+    @Override
+    public String toString() {
+        return transport.toString();
+    }
+
+    /** The options of a transport. {@link #build} validates them as a whole. Durations are from 1 ms to 365 days. Not thread-safe. */
+    public static final class Builder {
+
+        private final TransportConfig.Builder config;
+        private final List<InetSocketAddress> addresses = new ArrayList<>();
+        private final Map<MemberId, List<URI>> peers = new LinkedHashMap<>();
+        private final List<TransportListener> listeners = new ArrayList<>();
+        private Function<RaftCallback, SnapshotReceiver> snapshots = callback -> SnapshotReceiver.NONE;
+        private StreamCoupler coupler = StreamCoupler.NONE;
+        private long receiveBytes = HeapLimits.OF_JVM.receiveBytes();
+
+        private Builder(MemberId member, ClusterId cluster) {
+            config = TransportConfig.builder(
+                    Objects.requireNonNull(member, "member"), Objects.requireNonNull(cluster, "cluster"));
         }
 
         /**
-         * Listens for peers at an address; several calls add several addresses. Uses TLS if {@link TransportConfig#tls}
-         * is set.
+         * Listens for peers at an address; several calls add several addresses. Default: nowhere.
          *
          * @param host a host name or address of this machine
          * @param port 0 to 65535; 0 takes a free port, which {@link JettyRaftTransport#urls} names
@@ -89,151 +227,262 @@ public final class JettyRaftTransport extends PeerManager {
             return this;
         }
 
-        /** Receives the transport's counts. Default {@link TransportListener#NONE}. */
-        public Builder metrics(TransportListener metrics) {
-            this.metrics = metrics;
+        /**
+         * Adds a peer, as {@link RaftTransport#addPeer(MemberId, List)} does later.
+         *
+         * @param urls one or more of the form {@code http://host:port} or {@code https://host:port}
+         * @throws IllegalArgumentException if a URL has another form, or there is none
+         */
+        public Builder peer(MemberId id, String... urls) {
+            peers.put(id, PeerUrls.check(Stream.of(urls).map(URI::create).toList()));
+            return this;
+        }
+
+        /** Stores the data of received snapshots, and then gives their messages to Raft. Default: such snapshots are refused. */
+        public Builder snapshots(SnapshotStore store) {
+            snapshots = callback -> SnapshotReceiver.storing(store, callback);
+            return this;
+        }
+
+        /** Takes the snapshots that come with data, instead of {@link #snapshots}. */
+        public Builder snapshotReceiver(SnapshotReceiver receiver) {
+            snapshots = callback -> receiver;
+            return this;
+        }
+
+        /** Adds a listener, such as one for metrics. Listeners are called in the order in which they were added. */
+        public Builder listener(TransportListener listener) {
+            listeners.add(Objects.requireNonNull(listener, "listener"));
             return this;
         }
 
         /** Couples this transport's streams to those of another one, in a relay. Default {@link StreamCoupler#NONE}. */
-        @SuppressWarnings("exports") // Not API: for the relay.
         public Builder coupler(StreamCoupler coupler) {
             this.coupler = coupler;
             return this;
         }
 
         /**
-         * Limits the memory for everything that is being received: bodies, decoded messages, and messages that Raft has
-         * not taken yet. A stream that exceeds the limit is closed, and a post is answered 503. One peer may take half
-         * of the budget, and so may all posts together whose sender no certificate proves. Transports that share a heap share one budget. Default: {@link
-         * #receiveBytes} of a quarter of the heap.
+         * Uses TLS wherever this member listens, and shows its certificate to the peers whose URLs are {@code https}. The files are
+         * read again when they change. Default: it listens without TLS, and verifies {@code https} peers as the JVM does.
          */
-        @SuppressWarnings("exports") // Not API: for the relay.
-        public Builder received(MemoryBudget budget) {
-            this.received = budget;
-            return this;
-        }
-
-        /** The same, for this transport alone: 1 byte or more. Default {@link HeapLimits#receiveBytes}. */
-        public Builder receiveBytes(long bytes) {
-            return received(new MemoryBudget(bytes));
-        }
-
-        /** Keeps the snapshot data of received snapshots in a store, and gives their messages to Raft. */
-        public Builder snapshots(SnapshotStore store) {
-            return snapshotReceiver(SnapshotReceiver.storing(store, callback));
-        }
-
-        /** Takes the snapshots that come with data. Default {@link SnapshotReceiver#NONE}. */
-        public Builder snapshotReceiver(SnapshotReceiver receiver) {
-            this.snapshotReceiver = receiver;
+        public Builder tls(PeerTls files) {
+            config.tls(files);
             return this;
         }
 
         /**
-         * Makes the transport; nothing runs before {@link JettyRaftTransport#start}.
+         * Uses TLS with the user's own keys and trust, instead of {@link #tls}. The certificate of a peer that is dialled must be for
+         * the host in its URL. Unlike with {@link #tls}, the certificate of a peer that dials is not compared with the member that it
+         * claims to be, and open streams stay open when the context's keys or trust change.
          *
-         * @throws java.io.UncheckedIOException if the files of peer TLS cannot be used
+         * @param context initialized; used for listening and for dialling
+         * @param clientCertAuth whether peers that dial need a certificate that the context trusts
+         */
+        public Builder sslContext(SSLContext context, boolean clientCertAuth) {
+            config.sslContext(Objects.requireNonNull(context, "context"), clientCertAuth);
+            return this;
+        }
+
+        /**
+         * Runs all tasks on the user's executor, which the transport never shuts down. Default: a pool of up to 200 daemon threads.
+         *
+         * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The client and each
+         *     listening address keep a thread for their selector, and each snapshot holds one while it arrives
+         */
+        public Builder executor(Executor executor) {
+            config.executor(executor);
+            return this;
+        }
+
+        /**
+         * Runs all timers on the user's scheduler, which the transport never shuts down. Default: one daemon thread.
+         *
+         * @param scheduler must have a thread that no other task blocks: timers write the link heartbeats
+         */
+        public Builder scheduler(ScheduledExecutorService scheduler) {
+            config.scheduler(scheduler);
+            return this;
+        }
+
+        /** Sets {@link #maxMessageBytes}, {@link #maxPostBytes}, the bytes of a {@link #queue} and {@link #receiveBytes}. Default {@link HeapLimits#OF_JVM}. */
+        public Builder limits(HeapLimits limits) {
+            config.limits(limits);
+            return receiveBytes(limits.receiveBytes());
+        }
+
+        /**
+         * Limits the memory for everything that is being received: bodies, decoded messages, and messages that Raft has not taken
+         * yet. A stream that exceeds the limit is closed, and a post gets 503. One peer may take half, and so may all posts together
+         * whose sender no certificate proves. 1 byte or more. Default {@link HeapLimits#receiveBytes}.
+         */
+        public Builder receiveBytes(long bytes) {
+            receiveBytes = bytes;
+            return this;
+        }
+
+        /** Where peers reach this member. Default: none announced. */
+        public Builder peerUrls(List<URI> urls) {
+            config.peerUrls(urls);
+            return this;
+        }
+
+        /** The version announced to peers: 3.0.0 or above, and not below the minimum of peers. Default 3.6.0. */
+        public Builder serverVersion(ServerVersion version) {
+            config.serverVersion(version);
+            return this;
+        }
+
+        /** The lowest version of a peer that is accepted, and at most the own one. Default 3.0.0. */
+        public Builder minClusterVersion(ServerVersion version) {
+            config.minClusterVersion(version);
+            return this;
+        }
+
+        /** Bounds of the queue of one lane to one peer: 1 to 1,048,576 messages, 1 byte or more. Default 4,096 and {@link HeapLimits#queueBytes}. */
+        public Builder queue(int messages, long bytes) {
+            config.queue(messages, bytes);
+            return this;
+        }
+
+        /** Posts to one peer: how many at a time (1 to 64), and how many messages may wait (1 or more). Default 4 and 64. */
+        public Builder pipeline(int inFlight, int queue) {
+            config.pipeline(inFlight, queue);
+            return this;
+        }
+
+        /** The largest message and frame, in bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#messageBytes}. */
+        public Builder maxMessageBytes(int bytes) {
+            config.maxMessageBytes(bytes);
+            return this;
+        }
+
+        /**
+         * The largest body of {@code POST /raft}, and the largest message (not data) of {@code POST /raft/snapshot}, in
+         * bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#postBytes}.
+         */
+        public Builder maxPostBytes(int bytes) {
+            config.maxPostBytes(bytes);
+            return this;
+        }
+
+        /** How often a link heartbeat is written on each outbound stream. Default 500 ms. */
+        public Builder linkHeartbeatInterval(Duration interval) {
+            config.linkHeartbeatInterval(interval);
+            return this;
+        }
+
+        /**
+         * Silence after which a stream's other end is taken for dead; at least twice the heartbeat and idle acknowledgement
+         * intervals. Default 1.5 s.
+         */
+        public Builder streamTimeout(Duration timeout) {
+            config.streamTimeout(timeout);
+            return this;
+        }
+
+        /** How often at the least to acknowledge: while messages flow, and while none do. Default 100 ms and 500 ms. */
+        public Builder acknowledgements(Duration flowing, Duration idle) {
+            config.acknowledgements(flowing, idle);
+            return this;
+        }
+
+        /** The dialect of peers that are added without saying theirs. Default {@link Dialect#PUSH}. */
+        public Builder peerDialect(Dialect dialect) {
+            config.peerDialect(dialect);
+            return this;
+        }
+
+        /**
+         * In etcd's dialect: silence after which a stream is taken for dead, and the shortest pause before it is dialled
+         * again. Default 5 s and 100 ms, which are etcd's and the other end's as well.
+         */
+        public Builder pullStreams(Duration readTimeout, Duration redial) {
+            config.pullStreams(readTimeout, redial);
+            return this;
+        }
+
+        /**
+         * How long connecting, and being accepted, may take. Default 1 s. A dial after one that used up this time may take twice as long,
+         * and at most four times.
+         */
+        public Builder dialTimeout(Duration timeout) {
+            config.dialTimeout(timeout);
+            return this;
+        }
+
+        /** Jittered exponential backoff of dialling: from, to, and after a permanent refusal. Default 50 ms, 1 s, 5 s. */
+        public Builder redial(Duration min, Duration max, Duration afterRefusal) {
+            config.redial(min, max, afterRefusal);
+            return this;
+        }
+
+        /**
+         * How often each peer is probed. Default 3 s. An unused connection is closed after 4 s. From that interval on, each
+         * probe opens a new one, and its round trip includes the handshakes.
+         */
+        public Builder probeInterval(Duration interval) {
+            config.probeInterval(interval);
+            return this;
+        }
+
+        /** How much longer than usual messages to a peer must take to make it slow. Default 40 ms. */
+        public Builder slowDelay(Duration longer) {
+            config.slowDelay(longer);
+            return this;
+        }
+
+        /**
+         * How long the exchange of a snapshot that is being sent may stand still: the snapshot data brings nothing, the peer takes
+         * nothing, or, once it has all, has not stored it yet. Default 30 s.
+         */
+        public Builder snapshotTimeout(Duration timeout) {
+            config.snapshotTimeout(timeout);
+            return this;
+        }
+
+        /** How long {@link RaftTransport#close} may take. Default 5 s. */
+        public Builder closeTimeout(Duration timeout) {
+            config.closeTimeout(timeout);
+            return this;
+        }
+
+        /** Which unknown members become remotes, and how many at the most. Default {@link RemotePolicy#DENY} and 16. */
+        public Builder remotes(RemotePolicy policy, int max) {
+            config.remotes(policy, max);
+            return this;
+        }
+
+        /** What senders may take of this member's peer port at the same time. Default {@link AccessLimits#OF_JVM}. */
+        public Builder access(AccessLimits limits) {
+            config.access(limits);
+            return this;
+        }
+
+        /**
+         * Makes the transport. Nothing runs before {@link RaftTransport#start}.
+         *
+         * @param callback the Raft node
+         * @throws IllegalArgumentException if an option is out of its range, a file of TLS cannot be used, or this member is among
+         *     its peers. The message names every validation error
          * @throws IllegalStateException if the version of Jetty is not supported; the message says how to get one that is
          */
-        public JettyRaftTransport build() {
-            return new JettyRaftTransport(this);
+        public JettyRaftTransport build(RaftCallback callback) {
+            ListeningTransport.Builder parts = ListeningTransport.builder(
+                            config.build(), Objects.requireNonNull(callback, "callback"))
+                    .listeners(listeners)
+                    .coupler(coupler)
+                    .receiveBytes(receiveBytes)
+                    .snapshotReceiver(snapshots.apply(callback));
+            addresses.forEach(address -> parts.listen(address.getHostString(), address.getPort()));
+            ListeningTransport transport = parts.build();
+            try {
+                peers.forEach(transport::addPeer);
+            } catch (IllegalArgumentException e) {
+                transport.close();
+                throw e;
+            }
+            return new JettyRaftTransport(transport);
         }
-    }
-
-    /**
-     * Puts the transport's servlets, {@code /raft} and below, into a user's own server. Until {@link #start} they
-     * answer 503.
-     *
-     * <p>The connections are that server's, so it has to limit them: of {@link TransportConfig#access} only the minimum rate
-     * of bodies applies, and a warning says so. Its connector also does the TLS handshake. If {@link TransportConfig#tls}
-     * requires client certificates, the connector must ask for them, and the transport checks them by its own files.
-     * Over HTTP/2, a stream that ends resets only its own HTTP/2 stream.
-     *
-     * @param context must be at the root, because peers expect {@code /raft} there. The idle timeout of its server must
-     *     be longer than the configured stream timeout
-     */
-    public void mountOn(ServletContextHandler context) {
-        LOG.warn(
-                "member {} is mounted in another server, which has to limit connections, header timeouts and request rates itself: the transport's own limits apply only where it listens",
-                runtime.environment().config().memberId());
-        servlets.addTo(context);
-    }
-
-    /**
-     * Puts only the servlet for streams, {@code /raft/stream} and below, into a user's own server, whose owner answers
-     * all other paths; otherwise as {@link #mountOn}.
-     */
-    public void mountStreamsOn(ServletContextHandler context) {
-        servlets.addStreamsTo(context);
-    }
-
-    /**
-     * The files of {@link TransportConfig#tls}, for a user's own server and client that speak for the same member;
-     * empty if none are configured. From {@link #start} on, they are read again when they change.
-     */
-    @SuppressWarnings("exports") // Not API: for the sidecar and the relay.
-    public Optional<TlsReloader> tls() {
-        return runtime.tls();
-    }
-
-    /**
-     * Where the transport listens, with the ports that were taken; empty before {@link #start}, or if it listens
-     * nowhere.
-     */
-    public List<URI> urls() {
-        return server.urls();
-    }
-
-    /**
-     * How many connections to those addresses were closed because of {@link TransportConfig#access}, by reason, such as
-     * {@code slow_headers}; reasons that never applied are absent.
-     */
-    public SortedMap<String, Long> refusedConnections() {
-        return server.refusedConnections();
-    }
-
-    /** How many requests were answered with a status of 400 or above, by status. */
-    public SortedMap<Integer, Long> refusedRequests() {
-        return server.refusedRequests();
-    }
-
-    @Override
-    public Map<String, Executor> threads() {
-        Map<String, Executor> threads = super.threads();
-        threads.putAll(server.selectors());
-        return threads;
-    }
-
-    /**
-     * Binds every address before it dials a peer. A second process of the same member fails to bind, and must not have
-     * replaced the streams of the first process by then.
-     *
-     * @throws java.io.UncheckedIOException if an address cannot be bound; no peer has been dialled then
-     * @throws IllegalStateException if the transport was started or closed before
-     */
-    @Override
-    public void start() {
-        runtime.start();
-        try {
-            server.bind();
-            super.start();
-            server.start();
-        } catch (Throwable e) {
-            close();
-            throw e;
-        }
-    }
-
-    @Override
-    public void close() {
-        server.close(runtime.closing());
-        super.close();
-        runtime.close();
-    }
-
-    @Override
-    public String toString() {
-        return "transport at " + urls() + ", " + super.toString();
     }
 }

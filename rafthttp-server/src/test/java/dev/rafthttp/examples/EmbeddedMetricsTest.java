@@ -6,7 +6,6 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.testkit.Checkout;
@@ -31,9 +30,8 @@ class EmbeddedMetricsTest {
     private static final Pattern BLOCK = Pattern.compile("```java\n([^`]*Metrics[^`]*)```");
 
     private final RaftCallback callback = new RecordingCallback();
-    private final TransportConfig config = TransportConfig.builder(MemberId.parse("1"), ClusterId.parse("cafe"))
-            .peerUrls(List.of(URI.create("http://127.0.0.1:1")))
-            .build();
+    private final MemberId id = new MemberId(1);
+    private final ClusterId cluster = new ClusterId(0xcafe);
 
     private static void addPeer(JettyRaftTransport transport) {
         transport.start();
@@ -53,9 +51,9 @@ class EmbeddedMetricsTest {
     @Test
     void shouldHaveMetricsInTheRegistryOfPrometheus() {
         PrometheusRegistry registry = PrometheusRegistry.defaultRegistry;
-        try (JettyRaftTransport transport = JettyRaftTransport.builder(config, callback)
-                .metrics(PrometheusMetrics.in(registry).of(config.memberId()))
-                .build()) {
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(id, cluster)
+                .listener(PrometheusMetrics.in(registry).of(id))
+                .build(callback)) {
             addPeer(transport);
 
             assertThat(registry.scrape().stream()
@@ -71,9 +69,9 @@ class EmbeddedMetricsTest {
     void shouldHaveMetersInTheRegistryOfMicrometer() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         Metrics.addRegistry(registry);
-        try (JettyRaftTransport transport = JettyRaftTransport.builder(config, callback)
-                .metrics(MicrometerMetrics.in(Metrics.globalRegistry, config.memberId()))
-                .build()) {
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(id, cluster)
+                .listener(MicrometerMetrics.in(Metrics.globalRegistry, id))
+                .build(callback)) {
             addPeer(transport);
 
             assertThat(registry.get("etcd_network_active_peers")

@@ -1,4 +1,4 @@
-/** The program that docs/embedding.md shows. */
+/** The code that README.md and docs/embedding.md show. */
 @NullMarked
 package dev.rafthttp.examples;
 

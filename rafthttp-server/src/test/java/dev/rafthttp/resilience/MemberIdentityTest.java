@@ -42,7 +42,7 @@ class MemberIdentityTest {
     private static final String REFUSED = "HTTP/1.1 412 Precondition Failed";
 
     private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
     private final TestCa ca = new TestCa("ca");
     private final Queue<Message> received = new ConcurrentLinkedQueue<>();
     private final List<TestMember> members = new ArrayList<>();

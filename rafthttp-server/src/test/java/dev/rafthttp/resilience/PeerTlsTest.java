@@ -13,6 +13,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -24,7 +25,6 @@ import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ class PeerTlsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
     private final TestCa ca = new TestCa("ca");
     private final Map<Lane, Queue<Message>> received = new ConcurrentHashMap<>();
     private final List<TestMember> members = new ArrayList<>();
@@ -131,8 +131,8 @@ class PeerTlsTest {
         CRC32C checksum = new CRC32C();
         AtomicLong bytes = new AtomicLong();
         GeneratedData database = new GeneratedData(1, 10 << 20);
-        try (JettyRaftTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
-                JettyRaftTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
+        try (ListeningTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
+                ListeningTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
                     for (byte[] part = content.readNBytes(1 << 16);
                             part.length > 0;
                             part = content.readNBytes(1 << 16)) {
@@ -153,8 +153,8 @@ class PeerTlsTest {
         }
     }
 
-    private static JettyRaftTransport transport(long id, PeerTls tls, SnapshotReceiver receiver) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(
+    private static ListeningTransport transport(long id, PeerTls tls, SnapshotReceiver receiver) {
+        ListeningTransport transport = ListeningTransport.builder(
                         TransportConfig.builder(new MemberId(id), new ClusterId(0xcafe))
                                 .tls(tls)
                                 .dialTimeout(LIMIT)

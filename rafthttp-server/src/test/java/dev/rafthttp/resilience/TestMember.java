@@ -10,11 +10,11 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
 /** A member of a test's cluster: a transport on a free port, and a callback that notes what it is told. */
 final class TestMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
-    private final JettyRaftTransport transport;
+    private final ListeningTransport transport;
 
     private final BiConsumer<Lane, Message> inbox;
 
@@ -59,9 +59,9 @@ final class TestMember implements RaftCallback, AutoCloseable {
         TransportConfig config = configured
                 .apply(TransportConfig.builder(this.id, new ClusterId(0xcafe)))
                 .build();
-        transport = JettyRaftTransport.builder(config, this)
+        transport = ListeningTransport.builder(config, this)
                 .listen("127.0.0.1", 0)
-                .metrics(new LaneMetrics())
+                .listeners(List.of(new LaneMetrics()))
                 .build();
         transport.start();
     }
@@ -80,7 +80,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
         return id;
     }
 
-    JettyRaftTransport transport() {
+    ListeningTransport transport() {
         return transport;
     }
 

@@ -42,7 +42,7 @@ class TlsRotationIT {
 
     private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
-    private final LogLines streams = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+    private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
     private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server");
     private final SteadyLoad load = new SteadyLoad();
     private final TestCa ca = new TestCa("ca");

@@ -12,6 +12,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -32,16 +33,17 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 class JettyRaftTransportTest {
-    private static final TransportConfig CONFIG = TransportConfig.builder(new MemberId(1), new ClusterId(0xcafe))
-            .closeTimeout(Duration.ofSeconds(2))
-            .build();
+    private static final MemberId ID = new MemberId(1);
+    private static final ClusterId CLUSTER = new ClusterId(0xcafe);
+
+    private final RecordingCallback callback = new RecordingCallback();
 
     private static ServerSocket listening() throws Exception {
         return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     }
 
     private static JettyRaftTransport.Builder builder() {
-        return JettyRaftTransport.builder(CONFIG, new RecordingCallback());
+        return JettyRaftTransport.builder(ID, CLUSTER).closeTimeout(Duration.ofSeconds(2));
     }
 
     @Test
@@ -49,7 +51,7 @@ class JettyRaftTransportTest {
         try (ServerSocket taken = listening();
                 ServerSocket peer = listening();
                 JettyRaftTransport second =
-                        builder().listen("127.0.0.1", taken.getLocalPort()).build()) {
+                        builder().listen("127.0.0.1", taken.getLocalPort()).build(callback)) {
             second.addPeer(new MemberId(2), List.of(URI.create("http://127.0.0.1:" + peer.getLocalPort())));
 
             assertThatThrownBy(second::start)
@@ -65,7 +67,7 @@ class JettyRaftTransportTest {
     @Test
     void shouldGoOnWhenStartedTwice() throws Exception {
         for (JettyRaftTransport.Builder builder : List.of(builder(), builder().listen("127.0.0.1", 0))) {
-            try (JettyRaftTransport transport = builder.build()) {
+            try (JettyRaftTransport transport = builder.build(callback)) {
                 transport.start();
                 List<URI> urls = transport.urls();
 
@@ -84,7 +86,7 @@ class JettyRaftTransportTest {
     void shouldReleaseItsAddressWhenAnErrorEndsTheStart() throws Exception {
         int port = FreeUrls.next().getPort();
         Error failure = new OutOfMemoryError("of this test");
-        JettyRaftTransport transport = builder().listen("127.0.0.1", port).build();
+        JettyRaftTransport transport = builder().listen("127.0.0.1", port).build(callback);
         Logger log = (Logger) LoggerFactory.getLogger(RaftHttpServer.class);
         AppenderBase<ILoggingEvent> failing = new AppenderBase<>() {
             @Override
@@ -114,7 +116,7 @@ class JettyRaftTransportTest {
     @Test
     void shouldListenNowhereWhenStartedAfterItWasClosed() throws Exception {
         int port = FreeUrls.next().getPort();
-        JettyRaftTransport transport = builder().listen("127.0.0.1", port).build();
+        JettyRaftTransport transport = builder().listen("127.0.0.1", port).build(callback);
         transport.close();
 
         assertThatThrownBy(transport::start).isInstanceOf(IllegalStateException.class);
@@ -133,22 +135,22 @@ class JettyRaftTransportTest {
                 released.await();
             }
         });
-        TransportConfig other =
-                TransportConfig.builder(new MemberId(2), CONFIG.clusterId()).build();
+        TransportConfig config = TransportConfig.builder(ID, CLUSTER).build();
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(2)
                 .setTo(1)
                 .build();
-        try (JettyRaftTransport transport = JettyRaftTransport.builder(CONFIG, raft)
+        // The health check of the project's own programs, which is not API.
+        try (ListeningTransport transport = ListeningTransport.builder(config, raft)
                         .listen("127.0.0.1", 0)
                         .build();
-                JettyRaftTransport sender = JettyRaftTransport.builder(other, new RecordingCallback())
-                        .build()) {
+                JettyRaftTransport sender =
+                        JettyRaftTransport.builder(new MemberId(2), CLUSTER).build(callback)) {
             transport.start();
             sender.start();
-            transport.addPeer(other.memberId(), List.of(URI.create("http://127.0.0.1:1")));
-            sender.addPeer(CONFIG.memberId(), transport.urls());
+            transport.addPeer(new MemberId(2), List.of(URI.create("http://127.0.0.1:1")));
+            sender.addPeer(ID, transport.urls());
             Set<String> waiting = ConcurrentHashMap.newKeySet();
             try {
                 await().until(() -> {

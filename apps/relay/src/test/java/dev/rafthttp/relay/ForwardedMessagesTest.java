@@ -11,13 +11,13 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -141,9 +141,9 @@ class ForwardedMessagesTest {
     }
 
     /** An etcd member, as far as its transport goes. */
-    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
+    private ListeningTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
         URI target = targets.get(id);
-        JettyRaftTransport transport = JettyRaftTransport.builder(
+        ListeningTransport transport = ListeningTransport.builder(
                         TransportConfig.builder(id, Relays.CLUSTER)
                                 .peerUrls(List.of(frontends.get(id)))
                                 .peerDialect(Dialect.ETCD)
@@ -162,8 +162,8 @@ class ForwardedMessagesTest {
     }
 
     private void forwardFromC() {
-        JettyRaftTransport a = member(Relays.A, frontendsOfA, inboxOfA);
-        JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
+        ListeningTransport a = member(Relays.A, frontendsOfA, inboxOfA);
+        ListeningTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
         // By the stream, not by a post.
         await().atMost(LIMIT).until(() -> isAttached(c) && isAttached(a));
         // On a busy machine a first stream may be given up, with what is on it.
@@ -196,7 +196,7 @@ class ForwardedMessagesTest {
         return inboxOfA.processed().contains(message);
     }
 
-    private static boolean isAttached(JettyRaftTransport transport) {
+    private static boolean isAttached(ListeningTransport transport) {
         return transport.status().peers().stream()
                 .anyMatch(peer -> peer.lanes().get(Lane.MESSAGE).attached());
     }

@@ -11,12 +11,12 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
@@ -121,7 +121,7 @@ class GoldenRelayTest {
                 // Only the first stream brings the capture, so no dial may be given up.
                 .dialTimeout(Duration.ofSeconds(20))
                 .build();
-        try (JettyRaftTransport member = JettyRaftTransport.builder(config, raft)
+        try (ListeningTransport member = ListeningTransport.builder(config, raft)
                 .listen(reader.getHost(), reader.getPort())
                 .build()) {
             member.addPeer(WRITER, List.of(frontendOfWriter));

@@ -16,6 +16,7 @@ import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -26,7 +27,6 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -61,8 +61,8 @@ class RelayTlsTest {
 
     private final URI node = Relays.freeUrl();
     private Relay relay;
-    private JettyRaftTransport a;
-    private JettyRaftTransport b;
+    private ListeningTransport a;
+    private ListeningTransport b;
 
     private static URI secureUrl() {
         return URI.create("https://" + Relays.freeUrl().getAuthority());
@@ -99,9 +99,9 @@ class RelayTlsTest {
         relay.start();
     }
 
-    private JettyRaftTransport member(
+    private ListeningTransport member(
             MemberId id, URI frontend, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(
+        ListeningTransport transport = ListeningTransport.builder(
                         TransportConfig.builder(id, Relays.CLUSTER)
                                 .peerUrls(List.of(frontend))
                                 .peerDialect(Dialect.ETCD)

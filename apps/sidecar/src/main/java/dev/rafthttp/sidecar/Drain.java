@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.TransportMonitor;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
@@ -17,12 +17,12 @@ final class Drain {
     /** How often to look: no event says that the last queue is empty. */
     private static final long LOOK_EVERY_MILLIS = 10;
 
-    private final TransportMonitor transport;
+    private final RaftTransport transport;
     private final NodeInbox inbox;
     private final NodeLink link;
     private final SnapshotsApi snapshots;
 
-    Drain(TransportMonitor transport, NodeInbox inbox, NodeLink link, SnapshotsApi snapshots) {
+    Drain(RaftTransport transport, NodeInbox inbox, NodeLink link, SnapshotsApi snapshots) {
         this.transport = transport;
         this.inbox = inbox;
         this.link = link;

@@ -17,6 +17,7 @@ import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
@@ -34,10 +35,10 @@ import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.status.NodeMetrics;
 import dev.rafthttp.sidecar.status.NodeStatus;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
@@ -70,7 +71,7 @@ public final class Sidecar implements Service {
     private final EventsApi events;
     private final ReceivedSnapshots snapshotStore;
     private final Peers peers;
-    private final JettyRaftTransport transport;
+    private final ListeningTransport transport;
     private final Outgoing outgoing;
     private final NodeLink link;
     private final History history;
@@ -192,9 +193,9 @@ public final class Sidecar implements Service {
         return config.build();
     }
 
-    private JettyRaftTransport transport(TransportConfig config, NodeCallback node) {
-        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(config, node)
-                .metrics(metrics.of(options.member()).and(node.metrics()))
+    private ListeningTransport transport(TransportConfig config, NodeCallback node) {
+        ListeningTransport.Builder builder = ListeningTransport.builder(config, node)
+                .listeners(List.of(metrics.of(options.member()), node.metrics()))
                 .snapshotReceiver(snapshotStore)
                 .receiveBytes(options.limits().heap().receiveBytes());
         for (URI url : options.listenPeers()) {

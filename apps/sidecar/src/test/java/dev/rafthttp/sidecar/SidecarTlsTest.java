@@ -34,7 +34,7 @@ class SidecarTlsTest extends SidecarFixture {
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.client.StreamDialer");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
     private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private PeerTls filesA;

@@ -6,9 +6,12 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -194,9 +197,16 @@ public final class SidecarClient implements AutoCloseable {
         /**
          * Who must have issued the sidecar's certificate, if its address is {@code https}; by default a CA that the JVM
          * trusts. The file of the CAs is read again for every connection.
+         *
+         * @param caFile certificates in PEM, one or more
+         * @throws UncheckedIOException if the file cannot be read, or holds something else
          */
-        public Builder trusting(TrustedCa ca) {
-            trusted = Optional.of(ca);
+        public Builder trusting(Path caFile) {
+            try {
+                trusted = Optional.of(TrustedCa.read(caFile));
+            } catch (IOException e) {
+                throw new UncheckedIOException(caFile + " cannot be used: " + e.getMessage(), e);
+            }
             return this;
         }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecarclient;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -6,6 +6,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

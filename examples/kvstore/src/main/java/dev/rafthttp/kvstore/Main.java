@@ -5,12 +5,12 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.demo.DemoCommand;
 import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.node.NodeCommand;
 import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
@@ -46,9 +46,9 @@ public final class Main {
     }
 
     private static RaftTransport overHttp(
-            TransportConfig config, RaftCallback callback, TransportListener metrics, int port) {
-        return JettyRaftTransport.builder(config, callback)
-                .metrics(metrics)
+            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, int port) {
+        return ListeningTransport.builder(config, callback)
+                .listeners(listeners)
                 .listen("127.0.0.1", port)
                 .build();
     }

@@ -9,7 +9,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.config.LoopbackUrls;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -156,12 +155,10 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
      */
     public RaftTransport transport(String member, RaftCallback node) {
         URI listen = target(member);
-        TransportConfig config = TransportConfig.builder(id(member), cluster())
+        RaftTransport transport = JettyRaftTransport.builder(id(member), cluster())
                 .peerUrls(List.of(frontend(member)))
-                .build();
-        RaftTransport transport = JettyRaftTransport.builder(config, node)
                 .listen(listen.getHost(), listen.getPort())
-                .build();
+                .build(node);
         for (String other : members.keySet()) {
             if (!other.equals(member)) {
                 transport.addPeer(id(other), List.of(frontend(other)), Dialect.ETCD);

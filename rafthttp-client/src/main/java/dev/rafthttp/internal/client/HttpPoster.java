@@ -4,12 +4,14 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.client.BufferingResponseListener;
-import org.eclipse.jetty.client.BytesRequestContent;
+import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
@@ -50,7 +52,8 @@ final class HttpPoster implements Poster {
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
-                .body(new BytesRequestContent(Protocol.PROTOBUF, message.toByteArray()))
+                .body(new ByteBufferRequestContent(
+                        Protocol.PROTOBUF, Buffers.split(ByteBuffer.wrap(message.toByteArray()))))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {

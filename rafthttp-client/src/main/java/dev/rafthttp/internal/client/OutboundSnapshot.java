@@ -88,21 +88,21 @@ final class OutboundSnapshot extends BufferingResponseListener {
      */
     CompletionStage<Void> send() {
         request.send(this);
-        pump.start(head());
+        pump.start(prefix());
         return outcome.minimalCompletionStage();
     }
 
-    private ByteBuffer head() {
+    private ByteBuffer prefix() {
         int size = message.getSerializedSize();
-        ByteBuffer head = ByteBuffer.allocate(Long.BYTES + size).putLong(size);
+        ByteBuffer prefix = ByteBuffer.allocate(Long.BYTES + size).putLong(size);
         try {
-            CodedOutputStream out = CodedOutputStream.newInstance(head);
+            CodedOutputStream out = CodedOutputStream.newInstance(prefix);
             message.writeTo(out);
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory failed", e);
         }
-        return head.flip();
+        return prefix.flip();
     }
 
     /** Where it is sent. */

@@ -2,28 +2,24 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.spi.StreamType;
 import java.net.URI;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Executor;
 import org.eclipse.jetty.client.HttpClient;
 
-/** A peer, together with everything that dials it: its streams, posts, snapshots and prober. */
+/** A peer, together with everything that dials it: its streams, posts, snapshots and prober. Any thread. */
 final class PeerConnections {
+
     private final Peer peer;
-    private final Map<StreamType, StreamDialer> dialers;
-    private final List<ServedStreamRenewal> served;
+    private final Dialers dialers;
     private final Prober prober;
     private final SnapshotSender snapshots;
 
     PeerConnections(
             PeerEnvironment environment,
-            Executor redials,
             HttpClient http,
             RequestHeaders headers,
             MemberId id,
@@ -31,18 +27,8 @@ final class PeerConnections {
             Dialect dialect,
             boolean remote) {
         peer = new Peer(environment, id, urls, dialect, remote, new HttpPoster(http, headers, id));
-        dialers = remote
-                ? Map.of()
-                : Map.of(
-                        StreamType.MSGAPP,
-                                new StreamDialer(environment, redials, http, headers, peer, StreamType.MSGAPP),
-                        StreamType.MESSAGE,
-                                new StreamDialer(environment, redials, http, headers, peer, StreamType.MESSAGE));
-        served = dialers.entrySet().stream()
-                .map(lane -> new ServedStreamRenewal(peer, lane.getKey(), lane.getValue()))
-                .toList();
-        prober = new Prober(
-                environment, http, peer, () -> dialers.values().stream().anyMatch(StreamDialer::isMisdirected));
+        dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
+        prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(environment, http, headers, peer);
     }
 
@@ -50,57 +36,39 @@ final class PeerConnections {
         return peer;
     }
 
+    Dialers dialers() {
+        return dialers;
+    }
+
     SnapshotSender snapshots() {
         return snapshots;
     }
 
-    /** Begins to dial. */
+    /** Begins to dial, unless the peer is a remote. */
     void start() {
         peer.start();
         if (!peer.isRemote()) {
-            dialers.values().forEach(StreamDialer::start);
+            dialers.start();
             prober.start();
-        }
-    }
-
-    /** The dialer of a lane; empty for a remote. */
-    Optional<StreamDialer> dialer(StreamType type) {
-        return Optional.ofNullable(dialers.get(type));
-    }
-
-    /**
-     * Opens a stream again that began with other certificates than new connections do. Only one at a time, so that the
-     * peer always has the other one. To be called again and again.
-     *
-     * @param within after a random part of this time, so that the streams of many peers are not opened together
-     */
-    void renewStream(Duration within) {
-        served.forEach(ServedStreamRenewal::finishIfOutdated);
-        if (dialers.values().stream().noneMatch(StreamDialer::isRenewing)) {
-            for (StreamDialer dialer : dialers.values()) {
-                if (dialer.renewIfOutdated(within)) {
-                    return;
-                }
-            }
         }
     }
 
     /** Closes the streams and snapshots whose other end is no longer the peer: by its URLs, its name or the files of TLS. */
     void closeUntrusted() {
         peer.closeUntrusted();
-        dialers.values().forEach(StreamDialer::closeIfMoved);
+        dialers.closeMoved();
         snapshots.endUnlisted();
     }
 
     void close() {
         peer.close();
         prober.close();
-        dialers.values().forEach(StreamDialer::close);
+        dialers.close(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
         snapshots.close();
     }
 
     @Override
     public String toString() {
-        return peer + ", " + dialers.values() + ", " + snapshots;
+        return peer + ", " + snapshots;
     }
 }

@@ -4,10 +4,9 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.tls.TlsReloader;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.client.ContinueProtocolHandler;
 import org.eclipse.jetty.client.HttpClient;
@@ -15,7 +14,6 @@ import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
@@ -45,10 +43,14 @@ final class PeerHttpClient {
     /**
      * Makes a client; nothing runs before {@link #start}.
      *
-     * @param tls for peers whose URLs are https; empty: the JVM's default
+     *
      */
-    PeerHttpClient(TransportConfig config, Executor executor, Optional<TlsReloader> tls) {
-        HttpClientTransportOverHTTP transport = ClientTls.transport(tls);
+    PeerHttpClient(TransportRuntime runtime) {
+        TransportConfig config = runtime.environment().config();
+        Executor executor = runtime.threads();
+        HttpClientTransportOverHTTP transport = config.tlsContext()
+                .map(given -> ClientTls.transport(given.context()))
+                .orElseGet(() -> ClientTls.transport(runtime.tls()));
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
         connector.setExecutor(executor);
@@ -58,7 +60,7 @@ final class PeerHttpClient {
         transport.setInvocationType(InvocationType.NON_BLOCKING);
         http = new AnyHostClient(transport);
         http.setExecutor(executor);
-        Scheduler scheduler = new ScheduledExecutorScheduler("rafthttp-" + config.memberId() + "-client", true);
+        Scheduler scheduler = runtime.newJettyScheduler();
         http.setScheduler(scheduler);
         http.setConnectTimeout(config.dialTimeout().toMillis());
         http.setDestinationIdleTimeout(idle.toMillis());

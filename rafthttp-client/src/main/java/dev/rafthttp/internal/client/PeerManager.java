@@ -1,9 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.DropReason;
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerUnreachableException;
@@ -19,12 +17,10 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.util.CloseDeadline;
-import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
@@ -59,9 +55,6 @@ import org.slf4j.LoggerFactory;
 public class PeerManager implements RaftTransport {
     private static final Logger LOG = LoggerFactory.getLogger(PeerManager.class);
 
-    /** A dial does not block. Without this bound, hundreds of peers that are away would take a thread each. */
-    private static final int REDIAL_THREADS = 2;
-
     private final TransportRuntime runtime;
 
     /** Whether this manager starts and closes the runtime. */
@@ -70,7 +63,7 @@ public class PeerManager implements RaftTransport {
     private final PeerEnvironment environment;
     private final TransportConfig config;
     private final PeerHttpClient http;
-    private final Executor redials;
+
     private final RequestHeaders headers;
     private final LogLimiter unknownPeerLog;
     private final UUID instance = UUID.randomUUID();
@@ -89,7 +82,7 @@ public class PeerManager implements RaftTransport {
     }
 
     /**
-     * Makes a manager with a runtime of its own, without metrics.
+     * Makes a manager with a runtime of its own, without a listener.
      *
      * @throws UncheckedIOException if the files of peer TLS cannot be used
      */
@@ -102,12 +95,12 @@ public class PeerManager implements RaftTransport {
      *
      * @throws UncheckedIOException if the files of peer TLS cannot be used
      */
-    public PeerManager(TransportConfig config, RaftCallback callback, TransportListener metrics) {
+    public PeerManager(TransportConfig config, RaftCallback callback, TransportListener listener) {
         this(
                 new TransportRuntime(
                         config,
                         callback,
-                        metrics,
+                        List.of(listener),
                         StreamCoupler.NONE,
                         new MemoryBudget(HeapLimits.OF_JVM.receiveBytes())),
                 true);
@@ -118,7 +111,6 @@ public class PeerManager implements RaftTransport {
      *
      * @param runtime its owner starts it before this manager, and closes it afterwards
      */
-    @SuppressWarnings("exports") // Not API: for the server module.
     public PeerManager(TransportRuntime runtime) {
         this(runtime, false);
     }
@@ -128,8 +120,8 @@ public class PeerManager implements RaftTransport {
         this.ownsRuntime = ownsRuntime;
         environment = runtime.environment();
         config = environment.config();
-        http = new PeerHttpClient(config, runtime.threads(), runtime.tls());
-        redials = new LimitedExecutor(environment.executor(), REDIAL_THREADS);
+        http = new PeerHttpClient(runtime);
+
         headers = new RequestHeaders(environment, instance);
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
         streams = new PeerStreams(environment, this);
@@ -140,7 +132,7 @@ public class PeerManager implements RaftTransport {
         // Each of two streams has a quarter of the whole time for its pause.
         Duration within = tls.renewalStep().multipliedBy(2);
         peers.all().forEach(PeerConnections::closeUntrusted);
-        peers.all().forEach(each -> each.renewStream(within));
+        peers.all().forEach(each -> each.dialers().renew(within));
     }
 
     @Override
@@ -181,6 +173,29 @@ public class PeerManager implements RaftTransport {
         offer(message);
     }
 
+    @Override
+    public void send(List<Message> messages) {
+        PeerTable table = peers;
+        try {
+            for (Message message : messages) {
+                PeerConnections to = table.find(message.getTo());
+                if (to == null) {
+                    droppedForUnknown(message);
+                } else {
+                    to.peer().enqueue(message);
+                }
+            }
+        } finally {
+            // Only the first flush of a lane has anything to do.
+            for (Message message : messages) {
+                PeerConnections to = message == null ? null : table.find(message.getTo());
+                if (to != null) {
+                    to.peer().flush(message.getType());
+                }
+            }
+        }
+    }
+
     /** Sends a message; false if it has been dropped at once. */
     boolean offer(Message message) {
         PeerConnections to = peers.find(message.getTo());
@@ -191,7 +206,7 @@ public class PeerManager implements RaftTransport {
         return false;
     }
 
-    /** Sends a message, or lets it wait for room in its queue; the stage says when it was queued or dropped. */
+    /** Sends a message, or lets it wait for space in its queue; the stage says when it was queued or dropped. */
     CompletionStage<Void> sendWithBackpressure(Message message) {
         PeerConnections to = peers.find(message.getTo());
         if (to != null) {
@@ -225,10 +240,7 @@ public class PeerManager implements RaftTransport {
         if (message.getType() == MessageType.MsgSnap) {
             environment.reports().snapshot(to, SnapshotStatus.FAILURE);
         }
-        environment
-                .metrics()
-                .forUnknown(to)
-                .dropped(Lane.of(message.getType()), message.getType(), DropReason.UNKNOWN_PEER);
+        environment.listeners().droppedForUnknown(to, message.getType());
         long suppressed = unknownPeerLog.acquire();
         if (suppressed >= 0) {
             LOG.warn(
@@ -260,8 +272,7 @@ public class PeerManager implements RaftTransport {
         }
         PeerUrls.check(urls);
         if (!isKept(id, remote)) {
-            PeerConnections added =
-                    new PeerConnections(environment, redials, http.jetty(), headers, id, urls, dialect, remote);
+            PeerConnections added = new PeerConnections(environment, http.jetty(), headers, id, urls, dialect, remote);
             begin(added, insert(added));
         }
     }
@@ -399,7 +410,6 @@ public class PeerManager implements RaftTransport {
     }
 
     /** Opens, fills and closes single streams, for a relay, which must know what becomes of each message. */
-    @SuppressWarnings("exports") // Not API: for the relay.
     public StreamControl streams() {
         return streams;
     }
@@ -412,13 +422,12 @@ public class PeerManager implements RaftTransport {
         Map<String, Executor> threads = new LinkedHashMap<>();
         threads.put("scheduler", task -> environment.scheduler().schedule(task, 0));
         threads.put("thread pool", environment.executor());
-        threads.put("writeScheduler", task -> environment.writeScheduler().execute(StreamType.MESSAGE, task));
+        threads.put("writers", environment.writeScheduler()::executeUrgent);
         threads.putAll(Selectors.of("client", http.jetty()));
         return threads;
     }
 
     /** The peers, for the servlets that accept their streams and posts. */
-    @SuppressWarnings("exports") // Not API: for the server module.
     public PeerRegistry registry() {
         return registry;
     }
@@ -468,7 +477,7 @@ public class PeerManager implements RaftTransport {
 
     private void addIntroduced(MemberId id, List<URI> urls) {
         PeerConnections added =
-                new PeerConnections(environment, redials, http.jetty(), headers, id, urls, config.peerDialect(), true);
+                new PeerConnections(environment, http.jetty(), headers, id, urls, config.peerDialect(), true);
         Inserted inserted;
         synchronized (this) {
             if (!mayIntroduceItself(id)) {

@@ -9,6 +9,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.DialledStream;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -80,12 +81,13 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             PeerEnvironment environment,
             Peer peer,
             StreamType type,
+            URI url,
             Listener listener,
             CompletionStage<Void> turn) {
         this.environment = environment;
         this.peer = peer;
         this.type = type;
-        this.url = peer.urls().pick();
+        this.url = url;
         this.listener = listener;
         this.turn = turn;
         this.bytesUntilRenewal = HttpScheme.HTTPS.is(url.getScheme()) ? KeyLimit.BYTES / 4 : Long.MAX_VALUE;
@@ -98,11 +100,6 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(this::answered)
                 .onResponseContentSource(this::read));
-    }
-
-    @Override
-    public URI url() {
-        return url;
     }
 
     @Override
@@ -130,7 +127,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             return;
         }
         try {
-            environment.coupler().versionAnnounced(peer.id(), checkedVersion(response.getHeaders()));
+            peer.versionAnnounced(checkedVersion(response.getHeaders()));
             granted = true;
         } catch (RaftTransportException e) {
             close(e);
@@ -281,7 +278,6 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         StreamReceiver receiver = accepted;
         if (receiver == null) {
             listener.refused(
-                    url,
                     cause instanceof RaftTransportException ours
                             ? ours
                             : ResponseErrors.ofStream(

@@ -4,24 +4,30 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.peer.AcknowledgementReader;
+import dev.rafthttp.internal.peer.DialledStream;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.StreamSink;
+import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.StreamType;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.HttpClient;
-import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpHeaderValue;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,18 +36,18 @@ import org.slf4j.LoggerFactory;
  * One stream of the push dialect, from the dial to the end. This member's frames are the request's body, the peer's
  * acknowledgements are the response's body.
  *
- * <p>Jetty's threads call it, one at a time for the response. The lane's writer writes to its {@link DirectBody}. It ends exactly once.
+ * <p>Jetty's threads call it, one at a time for the response. The lane's writer writes to it as a sink. It ends exactly once.
  */
-final class PushStream implements DialledStream {
+final class PushStream implements DialledStream, StreamSink {
     private static final Logger LOG = LoggerFactory.getLogger(PushStream.class);
 
-    private final PeerEnvironment environment;
+    private final ClusterId cluster;
     private final Peer peer;
     private final StreamType type;
     private final URI url;
     private final Listener listener;
     private final ResponseText refusal = new ResponseText();
-    private final DirectBody body;
+    private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
     private final AtomicBoolean ended = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
     private final AbortableRequest request;
@@ -50,23 +56,16 @@ final class PushStream implements DialledStream {
     /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
     private @Nullable AcknowledgementReader acknowledgements;
 
-    PushStream(
-            HttpClient http,
-            RequestHeaders headers,
-            PeerEnvironment environment,
-            Peer peer,
-            StreamType type,
-            Listener listener) {
-        this.environment = environment;
+    PushStream(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url, Listener listener) {
+        this.cluster = headers.cluster();
         this.peer = peer;
         this.type = type;
-        this.url = peer.urls().pick();
+        this.url = url;
         this.listener = listener;
         String path = type == StreamType.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
 
-        Request post = http.newRequest(url);
-        body = new DirectBody(post, this::close);
-        request = new AbortableRequest(post.tag(peer.id())
+        request = new AbortableRequest(http.newRequest(url)
+                .tag(peer.id())
                 .method(HttpMethod.POST)
                 .path(path)
                 .headers(headers)
@@ -88,11 +87,6 @@ final class PushStream implements DialledStream {
     }
 
     @Override
-    public URI url() {
-        return url;
-    }
-
-    @Override
     public void open() {
         request.send(this::ended);
     }
@@ -106,17 +100,17 @@ final class PushStream implements DialledStream {
     }
 
     private void answered(Response response) {
-        ResponseErrors.closeUnlessSuccess(environment.config().clusterId(), response, HttpStatus.OK_200);
+        ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
         }
-        ClusterId cluster = environment.config().clusterId();
+
         if (!ResponseErrors.isSuccess(cluster, response, HttpStatus.OK_200)) {
             close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
         noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
-        OutboundStream stream = peer.attach(type, body, true);
+        OutboundStream stream = peer.attach(type, this, true);
         attached = stream;
         acknowledgements = new AcknowledgementReader(
                 response.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS), stream::acknowledged);
@@ -131,7 +125,7 @@ final class PushStream implements DialledStream {
     private void noteVersion(@Nullable String announced) {
         try {
             if (announced != null) {
-                environment.coupler().versionAnnounced(peer.id(), ServerVersion.parse(announced));
+                peer.versionAnnounced(ServerVersion.parse(announced));
             }
         } catch (IllegalArgumentException malformed) {
             LOG.debug("peer {} at {} accepts a stream with a malformed version", peer.id(), url, malformed);
@@ -145,14 +139,17 @@ final class PushStream implements DialledStream {
     private void responseEnded(Response response) {
         if (response.getStatus() == HttpStatus.OK_200) {
             OutboundStream stream = attached;
-            if (stream == null || !stream.responseEnded()) {
-                close(new PeerUnreachableException("peer " + peer.id() + " ended the stream"));
+            Throwable unexpected = new PeerUnreachableException("peer " + peer.id() + " ended the stream");
+            if (stream == null) {
+                close(unexpected);
+            } else {
+                stream.responseEnded(unexpected);
             }
             return;
         }
         // If the peer has answered 100 Continue before, the exchange waits for the rest of our
         // body, which does not come.
-        close(ResponseErrors.ofStream(environment.config().clusterId(), peer.id(), url, response, refusal.toString()));
+        close(ResponseErrors.ofStream(cluster, peer.id(), url, response, refusal.toString()));
     }
 
     private void ended(Result result) {
@@ -171,17 +168,23 @@ final class PushStream implements DialledStream {
             return;
         }
         listener.refused(
-                url,
                 closeCause.get() instanceof RaftTransportException ours
                         ? ours
-                        : ResponseErrors.ofStream(environment.config().clusterId(), peer.id(), url, result, refusal));
+                        : ResponseErrors.ofStream(cluster, peer.id(), url, result, refusal));
     }
 
-    /**
-     * Lets the peer take what is under way, and then ends the stream. Does nothing if the peer has not accepted it. Any
-     * thread, any number of times.
-     */
-    void finish() {
+    @Override
+    public void write(ByteBuffer piece, WriteCompletion completion) {
+        body.write(false, piece, Callback.from(InvocationType.NON_BLOCKING, completion::succeeded, completion::failed));
+    }
+
+    @Override
+    public void end() {
+        body.close();
+    }
+
+    @Override
+    public void finish() {
         OutboundStream stream = attached;
         if (stream != null) {
             stream.finish();

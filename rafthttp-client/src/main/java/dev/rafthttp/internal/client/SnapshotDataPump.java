@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -70,8 +71,16 @@ final class SnapshotDataPump {
     }
 
     /** Writes the bytes that come before the snapshot data, and then the snapshot data. */
-    void start(ByteBuffer head) {
-        write(head);
+    void start(ByteBuffer prefix) {
+        ByteBuffer[] parts = Buffers.split(prefix);
+        for (int i = 0; i < parts.length - 1; i++) {
+            int bytes = parts[i].remaining();
+            body.write(
+                    false,
+                    parts[i],
+                    Callback.from(Callback.InvocationType.NON_BLOCKING, () -> delivery.wrote(bytes), cause -> {}));
+        }
+        write(parts[parts.length - 1]);
     }
 
     private void write(ByteBuffer piece) {

@@ -41,7 +41,7 @@ final class SnapshotSender {
         this.peer = peer;
     }
 
-    /** Does what {@code MessageSender.sendSnapshot} says. */
+    /** Does what {@code RaftTransport.sendSnapshot} says. */
     CompletionStage<Void> send(Message message, InputStream data, long size) {
         SnapshotDelivery delivery;
         try {

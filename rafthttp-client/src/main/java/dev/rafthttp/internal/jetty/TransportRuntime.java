@@ -13,11 +13,15 @@ import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.util.Jetty;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.eclipse.jetty.util.thread.ThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,11 +39,8 @@ public final class TransportRuntime implements AutoCloseable {
     /** How long an idle thread is kept after a burst, or after a callback that blocks. */
     private static final int IDLE_THREAD_MILLIS = 1_000;
 
-    /** Jetty's own idle timeout. */
-    private static final int KEPT_THREAD_MILLIS = 60_000;
-
     private final TransportConfig config;
-    private final QueuedThreadPool threads;
+    private final ThreadPool threads;
     private final TransportThreads executor;
     private final SystemScheduler scheduler;
     private final Optional<TlsReloader> tls;
@@ -61,18 +62,19 @@ public final class TransportRuntime implements AutoCloseable {
     public TransportRuntime(
             TransportConfig config,
             RaftCallback callback,
-            TransportListener metrics,
+            List<TransportListener> listeners,
             StreamCoupler coupler,
             MemoryBudget received) {
         JettyVersion.check(Jetty.VERSION);
         this.config = config;
         String name = name();
-        threads = threads(name);
-        scheduler = new SystemScheduler(name + "-scheduler");
+        threads = config.executor().<ThreadPool>map(BorrowedPool::new).orElseGet(() -> threads(name));
+        scheduler =
+                config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
         executor = new TransportThreads(threads, name + "-late");
         tls = config.tls().map(this::reloader);
         environment =
-                new PeerEnvironment(config, callback, scheduler, executor, new Random(), metrics, coupler, received);
+                new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, coupler, received);
     }
 
     private String name() {
@@ -80,16 +82,10 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     private static QueuedThreadPool threads(String name) {
-        QueuedThreadPool threads = new QueuedThreadPool() {
-            // Each idle thread wakes after this time, to see whether it may end. While none may, that is a waste.
-            @Override
-            public int getIdleTimeout() {
-                return getThreads() > getMinThreads() ? IDLE_THREAD_MILLIS : KEPT_THREAD_MILLIS;
-            }
-        };
+        QueuedThreadPool threads = new QueuedThreadPool();
         threads.setName(name);
         threads.setDaemon(true);
-        // For the reserved threads.
+
         threads.setIdleTimeout(IDLE_THREAD_MILLIS);
         threads.setMaxEvictCount(threads.getMaxThreads());
         return threads;
@@ -111,8 +107,13 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /** The threads of both halves. Only the runtime starts and stops them. */
-    public QueuedThreadPool threads() {
+    public ThreadPool threads() {
         return threads;
+    }
+
+    /** A scheduler for Jetty's client or server, which starts and stops it. It runs on the runtime's one timer thread. */
+    public Scheduler newJettyScheduler() {
+        return new ScheduledExecutorScheduler(scheduler.executor());
     }
 
     /** The files of peer TLS; empty if none are configured. */
@@ -137,7 +138,9 @@ public final class TransportRuntime implements AutoCloseable {
         }
         started = true;
         try {
-            threads.start();
+            if (threads instanceof QueuedThreadPool own) {
+                own.start();
+            }
         } catch (Exception e) {
             throw new IllegalStateException("the threads of member " + config.memberId() + " cannot be started", e);
         }
@@ -180,9 +183,11 @@ public final class TransportRuntime implements AutoCloseable {
         }
         CloseDeadline left = closing();
         // The pool finishes the reports that it has. It waits for threads that Raft holds, and then interrupts them.
-        threads.setStopTimeout(left.leftMillis());
         try {
-            threads.stop();
+            if (threads instanceof QueuedThreadPool own) {
+                own.setStopTimeout(left.leftMillis());
+                own.stop();
+            }
         } catch (Exception e) {
             LOG.warn("the threads of member {} did not stop cleanly", config.memberId(), e);
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
+import dev.rafthttp.internal.util.FatalErrors;
 import java.io.Closeable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -7,7 +8,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,11 +24,11 @@ final class TransportThreads implements Executor {
     /** How long the spare thread waits for another task. */
     private static final long KEPT_MILLIS = 100;
 
-    private final QueuedThreadPool pool;
+    private final Executor pool;
     private final ThreadPoolExecutor spare;
 
     /** @param threadName of the spare thread, which is a daemon */
-    TransportThreads(QueuedThreadPool pool, String threadName) {
+    TransportThreads(Executor pool, String threadName) {
         this.pool = pool;
         spare = new ThreadPoolExecutor(1, 1, KEPT_MILLIS, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(), task -> {
             Thread thread = new Thread(task, threadName);
@@ -45,6 +45,9 @@ final class TransportThreads implements Executor {
             pool.execute(pooled);
         } catch (RejectedExecutionException notRunning) {
             pooled.close();
+        } catch (OutOfMemoryError noThread) {
+            // Callers have no way back. Jetty has queued the task before it tried to start a thread.
+            FatalErrors.report(noThread);
         }
     }
 

@@ -9,9 +9,10 @@ import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.ManualRepeats;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
-import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
@@ -25,7 +26,6 @@ import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which certificate a dialled peer gets, and which peers are trusted, also after the files have changed. */
 class ClientTlsTest {
-    private final VirtualScheduler scheduler = new VirtualScheduler();
+    private final ManualRepeats repeats = new ManualRepeats();
     private final ExecutorService executor = Executors.newCachedThreadPool();
     private final TestCa ca = new TestCa("ca");
     private final Queue<Certificate> shown = new ConcurrentLinkedQueue<>();
@@ -59,6 +59,7 @@ class ClientTlsTest {
 
     private PeerTls files;
     private HttpsServer peer;
+    private TransportRuntime runtime;
     private PeerHttpClient clients;
 
     @BeforeEach
@@ -81,15 +82,21 @@ class ClientTlsTest {
             exchange.close();
         });
         peer.start();
-        TlsReloader reloader = new TlsReloader(files, scheduler, Runnable::run);
-        clients = new PeerHttpClient(Transports.config().build(), executor, Optional.of(reloader));
-        reloader.start();
+        startClients(files);
+    }
+
+    private void startClients(PeerTls tls) throws Exception {
+        runtime = Transports.runtime(repeats.build(Transports.config().tls(tls)));
+        clients = new PeerHttpClient(runtime);
+        runtime.start();
         clients.start();
     }
 
     @AfterEach
     void close() throws Exception {
         clients.stop();
+        runtime.close();
+        repeats.close();
         peer.stop(0);
         executor.shutdown();
         reloads.close();
@@ -124,7 +131,7 @@ class ClientTlsTest {
         assertThat(ask("127.0.0.1")).isEqualTo(204);
 
         ca.mutual(folder, "member", "127.0.0.1");
-        scheduler.advance(Duration.ofSeconds(10));
+        repeats.run();
 
         assertThat(ask("127.0.0.1")).isEqualTo(204);
         assertThat(shown).containsExactly(first, own());
@@ -138,7 +145,7 @@ class ClientTlsTest {
         assertThat(askOnAnyConnection()).isEqualTo(204);
 
         ca.mutual(folder, "member", "127.0.0.1");
-        scheduler.advance(Duration.ofSeconds(10));
+        repeats.run();
 
         assertThat(askOnAnyConnection()).isEqualTo(204);
         assertThat(shown).containsExactly(first, first, own());
@@ -149,7 +156,7 @@ class ClientTlsTest {
         assertThat(ask("127.0.0.1")).isEqualTo(204);
 
         Files.writeString(files.trustedCaFile().orElseThrow(), new TestCa("other").pem());
-        scheduler.advance(Duration.ofSeconds(10));
+        repeats.run();
 
         assertThatThrownBy(() -> ask("127.0.0.1"))
                 .isInstanceOf(ExecutionException.class)
@@ -237,9 +244,8 @@ class ClientTlsTest {
         Files.writeString(ofOther.keyFile(), workload.keyPem());
         clients.stop();
         PeerTls bound = files.boundBy(MemberBinding.byName("spiffe://cluster/{id}"));
-        clients = new PeerHttpClient(
-                Transports.config().build(), executor, Optional.of(new TlsReloader(bound, scheduler, Runnable::run)));
-        clients.start();
+        runtime.close();
+        startClients(bound);
 
         try (ScriptedPeer other =
                 ScriptedPeer.listening(TlsMaterial.load(ofOther).newContext().getServerSocketFactory())) {

@@ -18,9 +18,8 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -38,7 +37,7 @@ class CoupledDialTest {
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
-            new TransportRuntime(pullConfig().build(), raft, TransportListener.NONE, coupler, MemoryBudget.unlimited());
+            new TransportRuntime(pullConfig().build(), raft, List.of(), coupler, MemoryBudget.unlimited());
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledDialTest() throws IOException {

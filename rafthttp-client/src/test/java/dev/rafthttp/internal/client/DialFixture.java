@@ -14,13 +14,19 @@ abstract class DialFixture {
     /** Long enough that no test sees a second dial after a refusal that is retried slowly. */
     static final Duration NEVER = Duration.ofMinutes(10);
 
+    static final String DIALER = "dev.rafthttp.internal.peer.StreamDialer";
+
     final Reports reports = new Reports();
     final LogLines log;
     final ScriptedPeer peer;
     PeerManager manager = new PeerManager(config().build(), reports);
 
     DialFixture(Class<?> logging) throws IOException {
-        log = LogLines.of(logging);
+        this(logging.getName());
+    }
+
+    DialFixture(String logger) throws IOException {
+        log = LogLines.named(logger);
         peer = ScriptedPeer.listening();
     }
 

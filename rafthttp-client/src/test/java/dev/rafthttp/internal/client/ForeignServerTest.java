@@ -40,7 +40,7 @@ class ForeignServerTest extends DialFixture {
     private static final List<String> STREAMS = List.of(STREAM_MSGAPP, STREAM_MESSAGE, PULL_MSGAPP, PULL_MESSAGE);
 
     ForeignServerTest() throws IOException {
-        super(StreamDialer.class);
+        super(DIALER);
     }
 
     /** Redials soon, except after a permanent refusal. */

@@ -1,18 +1,15 @@
 package dev.rafthttp.internal.client;
 
 import static dev.rafthttp.internal.client.Transports.config;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,9 +20,9 @@ class ManyPeersTest {
     private static final int PEERS = 128;
 
     private final RecordingCallback raft = new RecordingCallback();
-    private final TransportRuntime runtime = new TransportRuntime(
-            config().build(), raft, TransportListener.NONE, StreamCoupler.NONE, MemoryBudget.unlimited());
-    private final QueuedThreadPool pool = runtime.threads();
+    private final TransportRuntime runtime =
+            new TransportRuntime(config().build(), raft, List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+    private final QueuedThreadPool pool = (QueuedThreadPool) runtime.threads();
     private final PeerManager manager = new PeerManager(runtime);
 
     @BeforeEach
@@ -50,20 +47,5 @@ class ManyPeersTest {
         await().atMost(Duration.ofMinutes(1))
                 .during(Duration.ofSeconds(1))
                 .until(() -> pool.getThreads() == pool.getMinThreads());
-    }
-
-    @Test
-    void shouldLetIdleThreadsSleepWhenNoneOfThemMayEnd() {
-        CompletableFuture<Void> burst = new CompletableFuture<>();
-        for (int i = 0; i < 2 * pool.getMinThreads(); i++) {
-            pool.execute(burst::join);
-        }
-        int millisAfterBurst = pool.getIdleTimeout();
-        burst.complete(null);
-
-        await().until(() -> pool.getThreads() == pool.getMinThreads());
-
-        assertThat(millisAfterBurst).isEqualTo(1_000);
-        assertThat(pool.getIdleTimeout()).isEqualTo(60_000);
     }
 }

@@ -8,7 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
@@ -16,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.transport.HttpDestination;
 import org.junit.jupiter.api.Test;
 
 /** An hour of virtual time in which nobody listens at a peer's URL. The dials, posts and probes are real. */
@@ -26,9 +26,8 @@ class PeerAwayTest {
     private final PeerFixture fixture = new PeerFixture();
     private final PeerEnvironment environment = fixture.environment(builder -> builder.redial(STEP, STEP, STEP));
 
-    private static boolean isDialling(PeerConnections peer) {
-        return List.of(StreamType.values()).stream()
-                .anyMatch(type -> !peer.dialer(type).orElseThrow().toString().endsWith(", idle"));
+    private static boolean isDialling(HttpClient http) {
+        return http.getDestinations().stream().anyMatch(each -> ((HttpDestination) each).getQueuedRequestCount() > 0);
     }
 
     @Test
@@ -38,7 +37,6 @@ class PeerAwayTest {
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             PeerConnections peer = new PeerConnections(
                     environment,
-                    environment.executor(),
                     http,
                     new RequestHeaders(environment, UUID.randomUUID()),
                     new MemberId(TestMessages.REMOTE),
@@ -53,7 +51,7 @@ class PeerAwayTest {
                 fixture.executor.runAll();
                 await().pollDelay(Duration.ZERO)
                         .pollInterval(Duration.ofMillis(1))
-                        .until(() -> !isDialling(peer));
+                        .until(() -> !isDialling(http));
             }
             peer.close();
 

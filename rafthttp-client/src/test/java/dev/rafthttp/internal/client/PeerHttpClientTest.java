@@ -6,11 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.eclipse.jetty.client.HttpClient;
 import org.junit.jupiter.api.Test;
 
@@ -18,11 +16,12 @@ class PeerHttpClientTest {
 
     @Test
     void shouldKeepNothingOfAnAddressWhenItIsNoLongerAsked() throws Exception {
-        ExecutorService executor = Executors.newCachedThreadPool();
-        PeerHttpClient clients = new PeerHttpClient(
-                Transports.config().probeInterval(Duration.ofMillis(100)).build(), executor, Optional.empty());
+        TransportRuntime runtime = Transports.runtime(
+                Transports.config().probeInterval(Duration.ofMillis(100)).build());
+        PeerHttpClient clients = new PeerHttpClient(runtime);
         HttpClient http = clients.jetty();
         try (ScriptedPeer peer = ScriptedPeer.listening()) {
+            runtime.start();
             clients.start();
             // Again, because a connection that gets no processor for two seconds has expired before it is open.
             await().ignoreExceptionsInstanceOf(ExecutionException.class).until(() -> {
@@ -35,7 +34,7 @@ class PeerHttpClientTest {
             await().until(() -> peer.open() == 0);
         } finally {
             clients.stop();
-            executor.shutdown();
+            runtime.close();
         }
     }
 
@@ -45,8 +44,10 @@ class PeerHttpClientTest {
         TransportConfig config =
                 TransportConfig.builder(new MemberId(1), new ClusterId(1)).build();
 
-        HttpClient http = new PeerHttpClient(config, Runnable::run, Optional.empty()).jetty();
+        try (TransportRuntime runtime = Transports.runtime(config)) {
+            HttpClient http = new PeerHttpClient(runtime).jetty();
 
-        assertThat(Duration.ofMillis(http.getIdleTimeout())).isGreaterThan(config.probeInterval());
+            assertThat(Duration.ofMillis(http.getIdleTimeout())).isGreaterThan(config.probeInterval());
+        }
     }
 }

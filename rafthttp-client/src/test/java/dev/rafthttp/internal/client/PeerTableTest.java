@@ -8,13 +8,12 @@ import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.util.SystemScheduler;
-import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.eclipse.jetty.client.HttpClient;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +29,7 @@ class PeerTableTest {
             scheduler,
             Runnable::run,
             new Random(1),
-            TransportListener.NONE,
+            List.of(),
             StreamCoupler.NONE,
             MemoryBudget.unlimited());
 
@@ -91,8 +90,7 @@ class PeerTableTest {
     private PeerConnections connections(long id) {
         return new PeerConnections(
                 environment,
-                Runnable::run,
-                new PeerHttpClient(config, Runnable::run, Optional.empty()).jetty(),
+                new HttpClient(),
                 new RequestHeaders(environment, new UUID(1, 2)),
                 new MemberId(id),
                 List.of(Transports.NOWHERE),

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A stream of etcd's dialect that the peer does not let us read, and the dials after it. */
 class PullRefusalTest extends DialFixture {
     PullRefusalTest() throws IOException {
-        super(StreamDialer.class);
+        super(DIALER);
     }
 
     /** Repeats a dial soon after a failure that may pass, and not after a permanent one. */

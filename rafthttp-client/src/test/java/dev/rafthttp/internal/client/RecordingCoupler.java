@@ -2,14 +2,15 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A coupler that records its calls, and decides when to dial. Any thread. */
-final class RecordingCoupler implements StreamCoupler {
+final class RecordingCoupler implements StreamCoupler, PeerListener {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Throwable> causes = new CopyOnWriteArrayList<>();
     private volatile Runnable onClosed = () -> {};
@@ -25,19 +26,24 @@ final class RecordingCoupler implements StreamCoupler {
     }
 
     @Override
-    public void opened(MemberId peer, StreamType type, Direction direction) {
+    public PeerListener forPeer(MemberId id) {
+        return this;
+    }
+
+    @Override
+    public void streamOpened(StreamType type, Direction direction) {
         events.add("opened " + type.label() + " " + direction);
     }
 
     @Override
-    public void closed(MemberId peer, StreamType type, Direction direction, Throwable cause) {
+    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
         causes.add(cause);
         events.add("closed " + type.label() + " " + direction);
         onClosed.run();
     }
 
     @Override
-    public void refused(MemberId peer, StreamType type, RaftTransportException cause) {
+    public void dialFailed(StreamType type, RaftTransportException cause) {
         causes.add(cause);
         events.add("refused " + type.label());
     }

@@ -30,7 +30,7 @@ class RefusedDialIT extends DialFixture {
     private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
 
     RefusedDialIT() throws IOException {
-        super(StreamDialer.class);
+        super(DIALER);
     }
 
     private void refuse(String status, String body) {

@@ -1,13 +1,12 @@
 package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
@@ -101,36 +100,18 @@ class RequestFailureTest {
         }
     }
 
-    @Test
-    void shouldGoOnProbingWhenTheHeapIsFull() {
-        prober(throwing(new OutOfMemoryError("full"))).start();
-        fixture.scheduler.setHeapFull(true);
-
-        fixture.scheduler.advance(INTERVAL.multipliedBy(2));
-
-        assertThat(requests).hasValue(2);
-    }
-
-    @Test
-    void shouldDialAgainWhenThereWasNoMemoryToScheduleThat() {
+    @ParameterizedTest
+    @FieldSource("FAILURES")
+    void shouldDialAgainWhenADialThrows(Throwable failure) {
         RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
-        new StreamDialer(
-                        environment,
-                        environment.executor(),
-                        throwing(new OutOfMemoryError("full")),
-                        headers,
-                        peer,
-                        StreamType.MESSAGE)
-                .start();
-        fixture.scheduler.advance(Duration.ofSeconds(1));
-        fixture.scheduler.setHeapFull(true);
-        assertThatThrownBy(fixture.executor::runAll).hasMessage("no room for a task");
-        fixture.scheduler.setHeapFull(false);
-        assertThat(requests).hasValue(2);
+        try (LogLines log = LogLines.named(DialFixture.DIALER)) {
+            new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();
+            assertThat(requests).hasValue(2);
 
-        fixture.scheduler.advance(Duration.ofSeconds(4));
-        fixture.executor.runAll();
+            fixture.scheduler.advance(environment.config().redialMax());
 
-        assertThat(requests).hasValue(3);
+            assertThat(requests).hasValueGreaterThanOrEqualTo(4);
+            assertThat(log.texts()).contains("the message stream to peer b2 could not be dialled");
+        }
     }
 }

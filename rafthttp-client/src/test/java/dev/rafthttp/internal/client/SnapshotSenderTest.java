@@ -27,7 +27,6 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -161,8 +160,8 @@ class SnapshotSenderTest {
             }
         };
         TestSnapshotData database = TestSnapshotData.of(10);
-        try (TransportRuntime runtime = new TransportRuntime(
-                config().build(), reports, TransportListener.NONE, coupler, MemoryBudget.unlimited())) {
+        try (TransportRuntime runtime =
+                new TransportRuntime(config().build(), reports, List.of(), coupler, MemoryBudget.unlimited())) {
             runtime.start();
             manager = new PeerManager(runtime);
             manager.addPeer(REMOTE, List.of(peer.url()));

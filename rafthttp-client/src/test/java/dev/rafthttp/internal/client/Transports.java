@@ -8,13 +8,17 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.TransportMonitor;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -54,11 +58,17 @@ final class Transports {
         return manager;
     }
 
-    static PeerStatus peer(TransportMonitor transport) {
+    /** A runtime that is not started. */
+    static TransportRuntime runtime(TransportConfig config) {
+        return new TransportRuntime(
+                config, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+    }
+
+    static PeerStatus peer(RaftTransport transport) {
         return transport.status().peers().get(0);
     }
 
-    static LaneStatus lane(TransportMonitor transport, Lane lane) {
+    static LaneStatus lane(RaftTransport transport, Lane lane) {
         return Objects.requireNonNull(peer(transport).lanes().get(lane));
     }
 

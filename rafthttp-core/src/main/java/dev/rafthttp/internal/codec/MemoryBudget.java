@@ -95,7 +95,7 @@ public final class MemoryBudget {
         long before;
         do {
             before = bytes.get();
-            checkConnectionLimit(more, before);
+            checkFits(more, before);
             // Checked before it is added: a refused request must not take memory from others, not even for a moment.
         } while (!bytes.compareAndSet(before, before + more));
         if (whole != null) {
@@ -108,7 +108,7 @@ public final class MemoryBudget {
         }
     }
 
-    private void checkConnectionLimit(long more, long taken) {
+    private void checkFits(long more, long taken) {
         if (more > maxBytes - taken) {
             throw new MemoryLimitException("memory limit exceeded, " + more + " more bytes do not fit: " + what
                     + " has " + taken + " of at most " + maxBytes + " bytes");
@@ -165,7 +165,7 @@ public final class MemoryBudget {
          */
         public void expect(long total) {
             for (MemoryBudget each = MemoryBudget.this; each != null && total > covered; each = each.whole) {
-                each.checkConnectionLimit(total - covered, each.bytes());
+                each.checkFits(total - covered, each.bytes());
             }
         }
 

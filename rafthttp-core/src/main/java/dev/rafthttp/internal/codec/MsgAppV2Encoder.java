@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.codec;
 
-import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -29,10 +28,6 @@ public final class MsgAppV2Encoder implements FrameEncoder {
     private final int maxFrameBytes;
     private long term;
     private long index;
-
-    /** Never read. Without it, the compiler would remove {@link #prefetch}. */
-    @SuppressWarnings("UnusedVariable")
-    private int prefetched;
 
     /**
      * @param local the ID of the member that writes
@@ -63,9 +58,7 @@ public final class MsgAppV2Encoder implements FrameEncoder {
         int count = message.getEntriesCount();
         out.putByte(MsgAppV2Frame.APP_ENTRIES);
         out.putLong(count);
-        if (count > 1) {
-            prefetch(message, count);
-        }
+
         for (int i = 0; i < count; i++) {
             Entry entry = message.getEntries(i);
             int size = entry.getSerializedSize();
@@ -74,20 +67,6 @@ public final class MsgAppV2Encoder implements FrameEncoder {
         }
         out.putLong(message.getCommit());
         index += count;
-    }
-
-    /**
-     * Reads a byte of each entry's data. A message that has waited is no longer in the processor's cache. In this short
-     * loop the processor waits for the data of several entries at a time, and while encoding for one after the other.
-     */
-    private void prefetch(Message message, int count) {
-        int sum = 0;
-        for (int i = 0; i < count; i++) {
-            ByteString data = message.getEntries(i).getData();
-            int size = data.size();
-            sum += size == 0 ? 0 : data.byteAt(size / 2);
-        }
-        prefetched = sum;
     }
 
     private void encodeMsgApp(Message message, FrameBuffer out) {

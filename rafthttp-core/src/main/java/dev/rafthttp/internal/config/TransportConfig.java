@@ -5,8 +5,6 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -18,43 +16,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import javax.net.ssl.SSLContext;
 
 /**
- * Everything that a transport is told once. The constructor checks it as a whole. Immutable.
- *
- * @param memberId this member
- * @param clusterId its cluster
- * @param peerUrls where peers reach this member; sent to them as {@code X-PeerURLs}. Empty: not announced
- * @param serverVersion the version announced to peers
- * @param minClusterVersion the lowest version of a peer that is accepted
- * @param queueMessages how many messages may wait on one stream lane of one peer
- * @param queueBytes how many bytes of messages may wait there; also the bound of received proposals that wait for Raft
- * @param pipelineInFlight how many posts to one peer may be under way
- * @param pipelineQueue how many messages may wait for one
- * @param maxMessageBytes the largest message, and the largest frame of a stream
- * @param maxPostBytes the largest body of {@code POST /raft}, and the largest message of {@code POST /raft/snapshot}
- * @param linkHeartbeatInterval how often a link heartbeat is written on each outbound stream
- * @param streamTimeout silence after which a stream's other end is taken for dead: no acknowledgement, or no byte
- * @param ackInterval how often at the least messages are acknowledged while they flow
- * @param ackIdleInterval how often at the least an acknowledgement is repeated while none flow
- * @param peerDialect the dialect of peers that are added without saying theirs
- * @param readTimeout in etcd's dialect, silence after which a stream is taken for dead; its writer breaks it three times
- *     within that; etcd's {@code ConnReadTimeout}
- * @param pullRedial in etcd's dialect, the shortest pause before a stream is dialled again
- * @param dialTimeout how long connecting, and being accepted, may take
- * @param redialMin the first pause before a stream is dialled again; jitter takes up to half of it, as of later ones
- * @param redialMax the longest
- * @param refusedRedial the pause after a refusal that will not change by itself
- * @param probeInterval how often each peer is probed
- * @param slowDelay how much longer than usual messages to a peer must take to make it {@linkplain PeerStatus.LinkStatus
- *     slow}
- * @param snapshotTimeout how long the exchange of a snapshot that is being sent may stand still
- * @param closeTimeout how long {@link RaftTransport#close} may take
- * @param remotePolicy which unknown members become remotes
- * @param maxRemotes how many may by that policy
- * @param access what senders may take of this member's peer port
- * @param tls the files of peer TLS; empty: peers that are given as {@code https} are verified as the JVM does by default, and
- *     shown no certificate, and this member listens without TLS
+ * A transport's options, validated as a whole. {@code JettyRaftTransport.Builder} documents each of them, and {@link Builder} has
+ * the defaults. Immutable.
  */
 public record TransportConfig(
         MemberId memberId,
@@ -86,7 +54,13 @@ public record TransportConfig(
         RemotePolicy remotePolicy,
         int maxRemotes,
         AccessLimits access,
-        Optional<PeerTls> tls) {
+        Optional<PeerTls> tls,
+        Optional<TlsContext> tlsContext,
+        Optional<Executor> executor,
+        Optional<ScheduledExecutorService> scheduler) {
+
+    /** A user's own context of TLS, and whether peers that dial need a certificate. */
+    public record TlsContext(SSLContext context, boolean clientCertAuth) {}
 
     private static final ServerVersion LOWEST_VERSION = new ServerVersion(3, 0, 0);
 
@@ -111,6 +85,9 @@ public record TransportConfig(
         tls.map(TlsMaterial::errorsIn).orElse(List.of()).stream()
                 .map(TlsValidationError::toString)
                 .forEach(errors::add);
+        if (tls.isPresent() && tlsContext.isPresent()) {
+            errors.add("both the files of peer TLS and an SSLContext are set: expected at most one of them");
+        }
         checkVersions(errors, serverVersion, minClusterVersion);
         range(errors, "queue messages", queueMessages, 1, 1 << 20);
         range(errors, "queue bytes", queueBytes, 1, 1L << 39);
@@ -213,114 +190,90 @@ public record TransportConfig(
         private int maxRemotes = 16;
         private AccessLimits access = AccessLimits.OF_JVM;
         private Optional<PeerTls> tls = Optional.empty();
+        private Optional<TlsContext> tlsContext = Optional.empty();
+        private Optional<Executor> executor = Optional.empty();
+        private Optional<ScheduledExecutorService> scheduler = Optional.empty();
 
         private Builder(MemberId memberId, ClusterId clusterId) {
             this.memberId = memberId;
             this.clusterId = clusterId;
         }
 
-        /** Where peers reach this member. Default: none announced. */
         public Builder peerUrls(List<URI> urls) {
             this.peerUrls = List.copyOf(urls);
             return this;
         }
 
-        /** The version announced to peers: 3.0.0 or above, and not below the minimum of peers. Default 3.6.0. */
         public Builder serverVersion(ServerVersion version) {
             this.serverVersion = version;
             return this;
         }
 
-        /** The lowest version of a peer that is accepted, and at most the own one. Default 3.0.0. */
         public Builder minClusterVersion(ServerVersion version) {
             this.minClusterVersion = version;
             return this;
         }
 
-        /** Bounds of the queue of one lane to one peer: 1 to 1,048,576 messages, 1 byte or more. Default 4,096 and {@link HeapLimits#queueBytes}. */
         public Builder queue(int messages, long bytes) {
             this.queueMessages = messages;
             this.queueBytes = bytes;
             return this;
         }
 
-        /** The largest message, the largest post, and the bytes of a queue at once. Default {@link HeapLimits#OF_JVM}. */
         public Builder limits(HeapLimits limits) {
             return maxMessageBytes(limits.messageBytes())
                     .maxPostBytes(limits.postBytes())
                     .queue(queueMessages, limits.queueBytes());
         }
 
-        /** Posts to one peer: how many at a time (1 to 64), and how many messages may wait (1 or more). Default 4 and 64. */
         public Builder pipeline(int inFlight, int queue) {
             this.pipelineInFlight = inFlight;
             this.pipelineQueue = queue;
             return this;
         }
 
-        /** The largest message and frame, in bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#messageBytes}. */
         public Builder maxMessageBytes(int bytes) {
             this.maxMessageBytes = bytes;
             return this;
         }
 
-        /**
-         * The largest body of {@code POST /raft}, and the largest message (not data) of {@code POST /raft/snapshot}, in
-         * bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#postBytes}.
-         */
         public Builder maxPostBytes(int bytes) {
             this.maxPostBytes = bytes;
             return this;
         }
 
-        /** How often a link heartbeat is written on each outbound stream. Default 500 ms. */
         public Builder linkHeartbeatInterval(Duration interval) {
             this.linkHeartbeatInterval = interval;
             return this;
         }
 
-        /**
-         * Silence after which a stream's other end is taken for dead; at least twice the heartbeat and idle acknowledgement
-         * intervals. Default 1.5 s.
-         */
         public Builder streamTimeout(Duration timeout) {
             this.streamTimeout = timeout;
             return this;
         }
 
-        /** How often at the least to acknowledge: while messages flow, and while none do. Default 100 ms and 500 ms. */
         public Builder acknowledgements(Duration flowing, Duration idle) {
             this.ackInterval = flowing;
             this.ackIdleInterval = idle;
             return this;
         }
 
-        /** The dialect of peers that are added without saying theirs. Default {@link Dialect#PUSH}. */
         public Builder peerDialect(Dialect dialect) {
             this.peerDialect = dialect;
             return this;
         }
 
-        /**
-         * In etcd's dialect: silence after which a stream is taken for dead, and the shortest pause before it is dialled
-         * again. Default 5 s and 100 ms, which are etcd's and the other end's as well.
-         */
         public Builder pullStreams(Duration readTimeout, Duration redial) {
             this.readTimeout = readTimeout;
             this.pullRedial = redial;
             return this;
         }
 
-        /**
-         * How long connecting, and being accepted, may take. Default 1 s. A dial after one that used up this time may take twice as long,
-         * and at most four times.
-         */
         public Builder dialTimeout(Duration timeout) {
             this.dialTimeout = timeout;
             return this;
         }
 
-        /** Jittered exponential backoff of dialling: from, to, and after a permanent refusal. Default 50 ms, 1 s, 5 s. */
         public Builder redial(Duration min, Duration max, Duration afterRefusal) {
             this.redialMin = min;
             this.redialMax = max;
@@ -328,55 +281,54 @@ public record TransportConfig(
             return this;
         }
 
-        /**
-         * How often each peer is probed. Default 3 s. An unused connection is closed after 4 s. From that interval on, each
-         * probe opens a new one, and its round trip includes the handshakes.
-         */
         public Builder probeInterval(Duration interval) {
             this.probeInterval = interval;
             return this;
         }
 
-        /** How much longer than usual messages to a peer must take to make it slow. Default 40 ms. */
         public Builder slowDelay(Duration longer) {
             this.slowDelay = longer;
             return this;
         }
 
-        /**
-         * How long the exchange of a snapshot that is being sent may stand still: the snapshot data brings nothing, the peer takes
-         * nothing, or, once it has all, has not stored it yet. Default 30 s.
-         */
         public Builder snapshotTimeout(Duration timeout) {
             this.snapshotTimeout = timeout;
             return this;
         }
 
-        /** How long {@link RaftTransport#close} may take. Default 5 s. */
         public Builder closeTimeout(Duration timeout) {
             this.closeTimeout = timeout;
             return this;
         }
 
-        /** Which unknown members become remotes, and how many at the most. Default {@link RemotePolicy#DENY} and 16. */
         public Builder remotes(RemotePolicy policy, int max) {
             this.remotePolicy = policy;
             this.maxRemotes = max;
             return this;
         }
 
-        /** What senders may take of this member's peer port at the same time. Default {@link AccessLimits#OF_JVM}. */
         public Builder access(AccessLimits limits) {
             this.access = limits;
             return this;
         }
 
-        /**
-         * Speaks TLS wherever this member listens, and shows its certificate to the peers whose URLs are {@code https}.
-         * Default: no TLS.
-         */
         public Builder tls(PeerTls files) {
             this.tls = Optional.of(files);
+            return this;
+        }
+
+        public Builder sslContext(SSLContext context, boolean clientCertAuth) {
+            this.tlsContext = Optional.of(new TlsContext(context, clientCertAuth));
+            return this;
+        }
+
+        public Builder executor(Executor executor) {
+            this.executor = Optional.of(executor);
+            return this;
+        }
+
+        public Builder scheduler(ScheduledExecutorService scheduler) {
+            this.scheduler = Optional.of(scheduler);
             return this;
         }
 
@@ -417,7 +369,10 @@ public record TransportConfig(
                     remotePolicy,
                     maxRemotes,
                     access,
-                    tls);
+                    tls,
+                    tlsContext,
+                    executor,
+                    scheduler);
         }
     }
 }

@@ -6,16 +6,16 @@ import org.jspecify.annotations.Nullable;
  * The right of one stream of a lane to give messages to Raft. All streams that a peer opens for the lane share it.
  * Guarded by its own lock, which is not held while Raft takes a message.
  *
- * <p>At most one stream waits for the turn, the newest one: a stream that is replaced is closed, and no longer waits.
+ * <p>At most one stream waits for the permit, the newest one: a stream that is replaced is closed, and no longer waits.
  */
 final class DeliveryPermit {
     private boolean taken;
     private @Nullable StreamReceiver next;
 
     /**
-     * Takes the turn. If it is not free, the stream is {@linkplain StreamReceiver#resume resumed} when it is.
+     * Takes the permit. If it is not free, the stream is {@linkplain StreamReceiver#resume resumed} when it is.
      *
-     * @return whether the turn was free
+     * @return whether the permit was free
      * @throws dev.rafthttp.PeerUnreachableException if the stream has been closed
      */
     synchronized boolean take(StreamReceiver stream) {

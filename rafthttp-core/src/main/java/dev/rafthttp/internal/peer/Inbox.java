@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Gives Raft the messages of one peer. It counts them, refuses those that break a rule, puts proposals into a queue of
  * their own, and drops everything while the peer is paused. Any thread.
  */
-public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
+final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
     private static final String NO_STAGE = "process returned null: expected TAKEN or a stage";
 
     private final RaftCallback callback;
@@ -119,7 +119,13 @@ public final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipien
 
     @Override
     public CompletionStage<Void> process(Message proposal) {
-        return process(Lane.MESSAGE, proposal);
+        try {
+            return process(Lane.MESSAGE, proposal);
+        } catch (Error reported) {
+            // The stream that brought the proposal may be long gone.
+            stats.processFailed(Lane.MESSAGE, proposal.getType(), reported);
+            return RaftCallback.TAKEN;
+        }
     }
 
     @Override

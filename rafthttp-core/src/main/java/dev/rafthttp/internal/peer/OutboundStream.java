@@ -1,36 +1,50 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Yielder;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * One stream that this member writes, from when it opens until it closes; etcd's {@code outgoingConn}. It knows the
- * stream's sink and format, the write under way, and what the other end has acknowledged. The lane's
- * {@link StreamWriter} decides what is written.
+ * One stream that this member writes, from when it opens until it closes; etcd's {@code outgoingConn}. It has the stream's sink and
+ * encoder, the batch that is being written, and what the other end has acknowledged.
  *
- * <p>Any thread may close the stream and pass acknowledgements. Only the owner of the lane's token writes.
+ * <p>Any thread may call the public methods, which post events. All others are called in the lane's mailbox, which owns the state.
+ * Events that come after the end of the stream do nothing.
  */
-public final class OutboundStream implements StreamSink.WriteCompletion {
-    private static final Logger LOG = LoggerFactory.getLogger(OutboundStream.class);
+public final class OutboundStream {
 
-    /**
-     * WIRE: a reader takes a silent stream for dead after some time. etcd writes three link heartbeats within that
-     * time.
-     */
+    /** WIRE: a reader takes a silent stream for dead after some time. etcd writes three link heartbeats within that time. */
     private static final int HEARTBEATS_PER_READ_TIMEOUT = 3;
 
-    private final LaneDrain drain;
+    /** The stream's lane. Called in the mailbox, while the stream is attached. */
+    interface Listener {
+
+        /** The operating system has the piece. */
+        void written(long nowNanos);
+
+        /** There may be something to write, or fewer messages are under way. */
+        void changed();
+
+        /** The stream has to be {@linkplain #end ended}. */
+        void ended(Throwable cause);
+    }
+
+    private final Listener listener;
+    private final Mailbox mailbox;
     private final StreamType type;
     private final PeerStats stats;
     private final Clock clock;
@@ -39,42 +53,43 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
     private final boolean acknowledged;
     private final long heartbeatNanos;
     private final long timeoutNanos;
-    private final StreamCounters account;
-    private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
+    private final StreamCounters counters;
+    private final BatchCounter sent;
+    private final FrameBuffer batch = new FrameBuffer();
+    private final Yielder yielder = new Yielder();
+    private final Completion completion = new Completion();
 
-    /** Set when the stream shall take no more messages. */
-    private volatile boolean finishing;
+    /** Acknowledgements are cumulative, so only the newest waits for the mailbox. */
+    private final AtomicReference<@Nullable Acknowledgement> newest = new AtomicReference<>();
 
-    /** Written by the owner of the token. */
-    private volatile boolean bodyEnded;
-
-    private volatile long lastAcknowledgementNanos;
-
-    /** When the last link heartbeat was due. Belongs to the thread that asks for it. */
-    private long lastHeartbeatNanos;
-
-    private volatile long writeStartNanos;
-    private volatile boolean writeFailed;
-
-    /** Whether closing the sink failed. Then the write under way may never complete. */
-    private volatile boolean closeFailed;
-
-    /** Whether the write under way completed before {@link StreamSink#write} returned. */
-    private final AtomicReference<Write> write = new AtomicReference<>(Write.NONE);
-
-    private enum Write {
-        NONE,
-        STARTED,
-        UNDER_WAY,
-        COMPLETED
+    private enum State {
+        NEW,
+        OPEN,
+        /** It takes no more messages. */
+        FINISHING,
+        /** All is written, and the other end has yet to end its response. */
+        BODY_ENDED,
+        ENDED
     }
 
-    /**
-     * @param drain continues when a write has completed, and when the stream has been closed
-     * @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead
-     */
+    private State state = State.NEW;
+
+    /** The piece of the batch that is being written, or is next; null if the batch has been written. */
+    private @Nullable ByteBuffer piece;
+
+    private int batchMessages;
+    private int batchMsgApps;
+    private long batchStartNanos;
+    private boolean heartbeatDue;
+    private long lastHeartbeatNanos;
+
+    /** When the last acknowledgement came; without acknowledgements, when the last write began. */
+    private long lastProgressNanos;
+
+    /** @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead */
     OutboundStream(
-            LaneDrain drain,
+            Listener listener,
+            Mailbox mailbox,
             StreamType type,
             PeerStats stats,
             TransportConfig config,
@@ -82,7 +97,8 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
             StreamSink sink,
             FrameEncoder encoder,
             boolean acknowledged) {
-        this.drain = drain;
+        this.listener = listener;
+        this.mailbox = mailbox;
         this.type = type;
         this.stats = stats;
         this.clock = clock;
@@ -92,240 +108,223 @@ public final class OutboundStream implements StreamSink.WriteCompletion {
         this.timeoutNanos = (acknowledged ? config.streamTimeout() : config.readTimeout()).toNanos();
         this.heartbeatNanos =
                 acknowledged ? config.linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
-        this.account = new StreamCounters(stats, type.lane(), acknowledged);
-        this.lastAcknowledgementNanos = clock.nanoTime();
-        this.lastHeartbeatNanos = lastAcknowledgementNanos;
+        this.counters = new StreamCounters(stats, type.lane(), acknowledged);
+        this.sent = new BatchCounter(type.lane(), stats::sent);
     }
-
-    // Writing, by the owner of the token.
 
     /** The stream is attached from now on. Its time limits begin now. */
     void opened() {
-        lastAcknowledgementNanos = clock.nanoTime();
+        state = State.OPEN;
+        lastProgressNanos = clock.nanoTime();
+        lastHeartbeatNanos = lastProgressNanos;
     }
 
-    /** The encoder, whose state depends on what this stream has carried. Belongs to the owner of the token. */
-    FrameEncoder encoder() {
-        return encoder;
-    }
-
-    /** What was sent, and what has been confirmed. */
-    StreamCounters account() {
-        return account;
-    }
-
-    /**
-     * Whether a link heartbeat is due. That is so once per interval, also while messages flow, because its round trip
-     * shows how long messages take. Called by one thread at a time, with the token or without.
-     */
-    boolean isHeartbeatDue(long now) {
-        boolean isDue = now - lastHeartbeatNanos >= heartbeatNanos;
-        if (isDue) {
-            lastHeartbeatNanos = now;
-        }
-        return isDue;
-    }
-
-    /** Writes a piece. Returns false if the write is still under way; its completion then owns the token. */
-    boolean write(ByteBuffer piece) {
-        if (!acknowledged) {
-            writeStartNanos = clock.nanoTime();
-        }
-        write.set(Write.STARTED);
-        boolean started = false;
-        try {
-            sink.write(piece, this);
-            started = true;
-        } finally {
-            if (!started) {
-                // Nobody knows what was written. If a completion still comes, it finds no write under way.
-                write.set(Write.NONE);
-                writeFailed = true;
+    private void post(Runnable event) {
+        mailbox.execute(() -> {
+            if (isAttached()) {
+                event.run();
             }
+        });
+    }
+
+    private boolean isAttached() {
+        return state != State.NEW && state != State.ENDED;
+    }
+
+    // Writing.
+
+    boolean hasPiece() {
+        return piece != null;
+    }
+
+    /** Encodes the next batch: messages that are queued, and a link heartbeat if one is due. The caller releases the queue. */
+    void fill(SendQueue queue) {
+        try {
+            while (!batch.isFull()) {
+                Message message = queue.poll();
+                if (message == null) {
+                    break;
+                }
+                encode(message);
+            }
+        } finally {
+            // This includes a message whose encoding failed: it has left the queue, and is in doubt.
+            sent.enter();
+            counters.sent(batchMessages);
         }
-        // This thread first writes the state of the write, then reads closeFailed. A thread whose close failed first
-        // writes closeFailed, then reads the state. One of the two therefore sees the other.
-        return !write.compareAndSet(Write.STARTED, Write.UNDER_WAY)
-                || closeFailed && write.compareAndSet(Write.UNDER_WAY, Write.NONE);
-    }
-
-    /** Whether a write has failed. Then nobody knows how much of the last batch the other end has. */
-    boolean hasWriteFailed() {
-        return writeFailed;
-    }
-
-    @Override
-    public void succeeded() {
-        completed(LaneDrain.SELECTOR_BATCHES);
-    }
-
-    @Override
-    public void failed(Throwable cause) {
-        writeFailed = true;
-        end(cause);
-        // This may be a sender's thread, which closed the stream.
-        completed(LaneDrain.SENDER_BATCHES);
-    }
-
-    private void completed(int writes) {
-        if (!write.compareAndSet(Write.STARTED, Write.COMPLETED) && write.compareAndSet(Write.UNDER_WAY, Write.NONE)) {
-            drain.drain(writes);
+        if (heartbeatDue) {
+            heartbeatDue = false;
+            encoder.encodeLinkHeartbeat(batch);
+            counters.linkHeartbeatSent(clock.nanoTime());
         }
+        piece = batch.next();
+    }
+
+    private void encode(Message message) {
+        if (batchMessages++ == 0) {
+            batchStartNanos = clock.nanoTime();
+        }
+        if (message.getType() == MessageType.MsgApp) {
+            batchMsgApps++;
+        }
+        long before = batch.size();
+        try {
+            encoder.encode(message, batch);
+        } finally {
+            sent.add(message.getType(), batch.size() - before);
+        }
+    }
+
+    void writePiece() {
+        ByteBuffer next = Objects.requireNonNull(piece);
+        if (!acknowledged) {
+            lastProgressNanos = clock.nanoTime();
+        }
+        yielder.before(next.remaining());
+        sink.write(next, completion);
+    }
+
+    private final class Completion implements StreamSink.WriteCompletion {
+
+        private final Runnable written = OutboundStream.this::written;
+
+        /** If the write has not completed at once, this is a selector's thread, for which other connections wait. */
+        @Override
+        public void succeeded() {
+            mailbox.executeLater(written);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            close(cause);
+        }
+    }
+
+    private void written() {
+        if (!isAttached()) {
+            return;
+        }
+        long now = clock.nanoTime();
+        piece = batch.next();
+        if (piece == null) {
+            stats.written(now - batchStartNanos, batchMsgApps);
+            counters.written(batchMessages);
+            batchMessages = 0;
+            batchMsgApps = 0;
+            batch.clear();
+        }
+        listener.written(now);
+    }
+
+    /** How many messages the stream still has to bring to the other end. */
+    long underWay() {
+        return counters.underWay();
     }
 
     // What is known of the other end.
 
     /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
-        long now = clock.nanoTime();
+        if (newest.getAndSet(ack) == null) {
+            post(this::takeAcknowledgement);
+        }
+    }
+
+    private void takeAcknowledgement() {
+        lastProgressNanos = clock.nanoTime();
         long roundTrip;
         try {
-            roundTrip = account.acknowledged(ack, now);
+            roundTrip = counters.acknowledged(Objects.requireNonNull(newest.getAndSet(null)), lastProgressNanos);
         } catch (PeerUnreachableException impossible) {
-            close(impossible);
+            listener.ended(impossible);
             return;
         }
-        lastAcknowledgementNanos = now;
         if (roundTrip > 0) {
             stats.roundTrip(type, roundTrip);
         }
+        listener.changed();
     }
 
-    /** Why the other end counts as dead now; empty if it does not. */
-    Optional<Throwable> deathBy(long now) {
-        long silence = silenceAt(now);
-        if (silence < timeoutNanos) {
-            return Optional.empty();
-        }
-        String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
-        return Optional.of(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
-    }
-
-    /** For how long no link heartbeat is due, and the other end cannot reach the last third of its timeout. */
-    long restNanos(long now) {
-        return Math.min(heartbeatNanos - (now - lastHeartbeatNanos), timeoutNanos / 3 * 2 - silenceAt(now));
-    }
-
-    /** For how long the other end has given no sign of life. */
-    private long silenceAt(long now) {
-        if (acknowledged) {
-            return now - lastAcknowledgementNanos;
-        }
+    /** Closes the stream if it is silent. A link heartbeat is due also while messages flow, because its round trip is measured. */
+    void tick(long now, boolean mayCut) {
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
-        // complete. The state is read before the start time, so that the time is never that of an earlier write.
-        return write.get() == Write.UNDER_WAY ? now - writeStartNanos : 0;
+        // complete.
+        long silence = acknowledged || hasPiece() ? now - lastProgressNanos : 0;
+        if (mayCut && silence >= timeoutNanos) {
+            String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
+            listener.ended(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
+        } else if (now - lastHeartbeatNanos >= heartbeatNanos) {
+            lastHeartbeatNanos = now;
+            heartbeatDue = true;
+            listener.changed();
+        }
     }
 
-    // Ending properly.
+    // Ending.
 
     /**
-     * Lets the stream take no more messages. When all that it has taken is written, its body ends. The other end then
-     * reads the rest. In the push dialect it acknowledges that, and ends its response. Any thread.
+     * Lets the stream take no more messages. When all that it has taken is written, its body ends. The other end then reads the
+     * rest. In the push dialect it acknowledges that, and ends its response.
      */
     public void finish() {
-        finishing = true;
-        drain.signal();
+        post(this::finishNow);
     }
 
-    /**
-     * The other end has ended its response properly. Any thread.
-     *
-     * @return false if the stream was not finished by this member. It is then not closed
-     */
-    public boolean responseEnded() {
-        if (!bodyEnded) {
-            return false;
+    void finishNow() {
+        if (state == State.OPEN) {
+            state = State.FINISHING;
+            listener.changed();
         }
-        if (closeCause.compareAndSet(null, new Reopening())) {
-            drain.signal();
-        }
-        return true;
     }
 
-    /** Whether the stream takes no more messages. */
     boolean isFinishing() {
-        return finishing;
+        return state != State.OPEN;
     }
 
-    /** Whether {@link #endBody} is to be called when all is written. */
-    boolean mustEndBody() {
-        return isFinishing() && !bodyEnded;
+    /** All that the stream has taken is written. Returns true if it is over, because there is no response to wait for. */
+    boolean endBody() {
+        if (state == State.FINISHING && acknowledged) {
+            sink.end();
+        }
+        state = State.BODY_ENDED;
+        return !acknowledged;
     }
 
-    /** All that the stream has taken is written. Called by the owner of the token. */
-    void endBody() {
-        if (bodyEnded) {
+    /** The other end has ended its response properly. Unless this member had finished the stream, it is lost. */
+    public void responseEnded(Throwable otherwise) {
+        post(() -> listener.ended(state == State.BODY_ENDED ? new Reopening() : otherwise));
+    }
+
+    /** Closes the stream. Messages that were written and not acknowledged are in doubt. Any number of times. */
+    public void close(Throwable cause) {
+        post(() -> listener.ended(cause));
+    }
+
+    /** Settles the counts, and lets go of the sink. Called once. */
+    void end(Throwable cause) {
+        boolean isFinished = state == State.BODY_ENDED && cause instanceof Reopening;
+        state = State.ENDED;
+        if (!isFinished) {
+            closeSink(cause);
+        }
+        stats.unwritten(batchMsgApps);
+        stats.inDoubt(type.lane(), counters.inDoubt());
+        if (!isFinished) {
+            stats.detached(type, cause);
             return;
         }
-        bodyEnded = true;
-        if (acknowledged) {
-            sink.end();
-        } else {
-            // There is no response to wait for. The reader sees the end at left().
-            closeCause.compareAndSet(null, new Reopening());
-        }
-    }
-
-    /**
-     * The lane and its coupler know that the stream is finished. Only now may a reader of etcd's dialect learn it,
-     * because it asks for the next stream at once. Called once, by the owner of the token.
-     */
-    void left() {
+        stats.finished(type, cause);
         if (!acknowledged) {
+            // Only after the listeners know it, because the reader asks for the next stream at once.
             sink.end();
         }
     }
 
-    /** Whether the stream was closed because it was finished. */
-    boolean isFinished() {
-        return closeCause.get() instanceof Reopening;
-    }
-
-    // Closing.
-
-    /**
-     * Closes the stream. Messages that were written and not acknowledged are in doubt. Any thread, any number of times.
-     */
-    public void close(Throwable cause) {
-        if (end(cause)) {
-            drain.signal();
+    void closeSink(Throwable cause) {
+        try {
+            sink.close(cause);
+        } catch (RuntimeException | Error e) {
+            stats.failed(type, e);
         }
-    }
-
-    /**
-     * Closes the stream as {@link #close} does, but does not drain the lane. Returns false if the stream was already
-     * closed.
-     */
-    boolean end(Throwable cause) {
-        boolean first = closeCause.compareAndSet(null, cause);
-        if (first) {
-            try {
-                sink.close(cause);
-            } catch (Throwable e) {
-                LOG.warn("a {} stream did not close cleanly", type.label(), e);
-                abandonWrite();
-            }
-        }
-        return first;
-    }
-
-    /** Stops waiting for the write under way, which may never complete. */
-    private void abandonWrite() {
-        writeFailed = true;
-        closeFailed = true;
-        if (write.compareAndSet(Write.UNDER_WAY, Write.NONE)) {
-            drain.drain(LaneDrain.SENDER_BATCHES);
-        }
-    }
-
-    /** Why the stream has been closed; null if it is open. */
-    @Nullable Throwable closeCause() {
-        return closeCause.get();
-    }
-
-    @Override
-    public String toString() {
-        Throwable end = closeCause.get();
-        return type.label() + " stream on " + sink + ", write " + write.get() + (end == null ? "" : ", closed: " + end);
     }
 }

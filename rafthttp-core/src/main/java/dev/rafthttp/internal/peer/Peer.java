@@ -11,6 +11,7 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
@@ -23,15 +24,19 @@ import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -39,12 +44,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One other member. Chooses the lane for each message to it, and connects the parts that receive from it; etcd's
- * {@code peer} and, without streams, {@code remote}.
+ * The link to one other member: chooses the lane for each message to it, and connects the parts that receive from it; etcd's
+ * {@code peer} and, without streams, {@code remote}. It does no I/O and has no thread: it takes bytes and events, and gives bytes to
+ * the sinks that are attached. So the same code runs on Jetty and in the simulation.
  *
- * <p>Any thread. The state is in the parts: a {@link StreamWriter} for each of the two lanes with streams, the
- * {@link Pipeline}, the {@link InboundStreams}, the {@link Inbox}, and the {@link PeerStats}, in which all others
- * enter what happens.
+ * <h2>Who owns what</h2>
+ *
+ * Any thread may call any method. Attach, close, timer, acknowledgement and the end of a write or post become events, which a
+ * {@link Mailbox} handles one at a time.
+ *
+ * <ul>
+ *   <li>{@link #mailbox} owns the link: the dialers, the timer, the streams from the peer, their acknowledgements, and the message
+ *       lane.
+ *   <li>{@link #bulk} owns the msgapp lane and the pipeline. They copy megabytes, for which no heartbeat may wait.
+ *   <li>The thread that reads a connection owns its decoder ({@link StreamReceiver}).
+ *   <li>Shared are only the queues and the counters in {@link PeerStats}.
+ * </ul>
  */
 public final class Peer {
     /**
@@ -60,8 +75,10 @@ public final class Peer {
      */
     public static final int MAX_SNAPSHOTS = 8;
 
-    /** The most ticks per link heartbeat interval. This decides how late a heartbeat may be, or the end of a silent stream. */
-    private static final int TICKS_A_HEARTBEAT = 5;
+    private static final int TICKS_PER_INTERVAL = 5;
+
+    /** After this many late ticks in a row, silent streams are closed all the same, or a slow machine would keep them for ever. */
+    private static final int MAX_LATE_TICKS = 10;
 
     /** A stream that has been silent for so many link heartbeats may belong to a process that has ended. */
     private static final int ALIVE_HEARTBEATS = 2;
@@ -76,14 +93,22 @@ public final class Peer {
     private final StreamWriter message;
     private final Pipeline pipeline;
     private final Inbox inbox;
-    private final InboundStreams inbound = new InboundStreams();
+    private final Map<StreamType, InboundLane> inbound = new EnumMap<>(StreamType.class);
     private final DuplicateMemberDetector duplicates;
     private final Set<Runnable> trustChecks = ConcurrentHashMap.newKeySet();
     private final MemoryBudget received;
-    private final Ticker ticker;
+    private final Mailbox mailbox;
+    private final Mailbox bulk;
 
     private volatile boolean paused;
     private volatile boolean closed;
+
+    /** Belongs to the mailbox. */
+    private Cancellable ticks = Cancellable.NONE;
+
+    // These belong to the timer.
+    private long lastTickNanos;
+    private int lateTicks;
 
     /**
      * @param urls the peer's URLs
@@ -105,47 +130,71 @@ public final class Peer {
                 id,
                 this.urls::urls,
                 dialect,
-                environment.metrics(),
-                environment.coupler(),
+                environment.listeners(),
                 environment.reports(),
                 environment.scheduler());
+        this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
+        this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
         this.inbox = new Inbox(id, config, environment.callback(), environment.executor(), stats);
-        this.msgApp = writer(StreamType.MSGAPP, new SendQueue(config.queueMessages(), config.queueBytes(), false));
-        this.message = writer(StreamType.MESSAGE, new SendQueue(config.queueMessages(), config.queueBytes(), true));
-        this.pipeline = new Pipeline(config, environment.scheduler(), poster, this.urls, stats);
+        this.msgApp =
+                writer(StreamType.MSGAPP, bulk, new SendQueue(config.queueMessages(), config.queueBytes(), false));
+        this.message =
+                writer(StreamType.MESSAGE, mailbox, new SendQueue(config.queueMessages(), config.queueBytes(), true));
+        this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, stats);
         this.duplicates = new DuplicateMemberDetector(environment.scheduler(), this::hasStream, this::isAlive);
-        long interval = config.linkHeartbeatInterval().toNanos();
-        // A stream of etcd's dialect that opens during a pause must have its first tick in time, too.
-        long longestPause = Math.min(interval, config.readTimeout().toNanos() / TICKS_A_HEARTBEAT);
-        this.ticker = new Ticker(environment.scheduler(), interval / TICKS_A_HEARTBEAT, longestPause, this::tick);
+        for (StreamType type : StreamType.values()) {
+            inbound.put(
+                    type,
+                    new InboundLane(type, stats, () -> environment.coupler().whenReadable(id, type)));
+        }
     }
 
-    private StreamWriter writer(StreamType type, SendQueue queue) {
-        boolean dialled = !remote && dialect == Dialect.PUSH;
-        return new StreamWriter(
-                type,
-                dialled,
-                queue,
-                environment.config(),
-                environment.scheduler(),
-                environment.writeScheduler(),
-                stats);
+    private StreamWriter writer(StreamType type, Mailbox owner, SendQueue queue) {
+        return new StreamWriter(type, !remote && dialect == Dialect.PUSH, queue, environment, owner, stats);
+    }
+
+    Mailbox mailbox() {
+        return mailbox;
+    }
+
+    private InboundLane inbound(StreamType type) {
+        return Objects.requireNonNull(inbound.get(type));
+    }
+
+    /** The period of a peer's one timer. It decides how late a link heartbeat, an acknowledgement or the end of a silent stream is. */
+    static long tickNanos(TransportConfig config) {
+        long shortest = Math.min(
+                config.linkHeartbeatInterval().toNanos(), config.readTimeout().toNanos());
+        return Math.min(shortest / TICKS_PER_INTERVAL, config.ackInterval().toNanos());
     }
 
     /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
     public void start() {
         stats.started(this::status);
-        ticker.start();
+        mailbox.execute(() -> {
+            if (!closed) {
+                long period = tickNanos(environment.config());
+                lastTickNanos = environment.scheduler().nanoTime();
+                ticks = environment.scheduler().repeat(() -> tick(period), period, period);
+            }
+        });
     }
 
-    private long tick(long nowNanos, boolean mayCut) {
-        msgApp.tick(mayCut);
-        message.tick(mayCut);
-        stats.evaluate();
-        if (mayCut) {
-            inbound.tick(nowNanos);
-        }
-        return Math.min(inbound.restNanos(nowNanos), Math.min(msgApp.restNanos(nowNanos), message.restNanos(nowNanos)));
+    /**
+     * A tick is late if this process did not run: it was suspended, collected garbage, or waited for a processor. A stream that was
+     * silent for that long may be alive, with its bytes in the socket. So a late tick closes none, and the next one decides.
+     */
+    private void tick(long period) {
+        long now = environment.scheduler().nanoTime();
+        lateTicks = now - lastTickNanos > 2 * period ? lateTicks + 1 : 0;
+        lastTickNanos = now;
+        boolean mayCut = lateTicks == 0 || lateTicks > MAX_LATE_TICKS;
+        message.tick(now, mayCut);
+        mailbox.execute(() -> {
+            inbound.values().forEach(lane -> lane.tick(now, mayCut));
+            stats.evaluate();
+        });
+        msgApp.tick(now, mayCut);
     }
 
     /**
@@ -154,6 +203,13 @@ public final class Peer {
      * @return whether it was queued. If false, it has been dropped, counted and reported
      */
     public boolean send(Message m) {
+        boolean isQueued = enqueue(m);
+        flush(m.getType());
+        return isQueued;
+    }
+
+    /** As {@link #send}, but a message for a stream waits for the next {@link #flush}. */
+    public boolean enqueue(Message m) {
         int bytes = DecodedSize.weight(m);
         Lane lane = lane(m.getType(), bytes);
         DropReason refused = refusal(lane, bytes);
@@ -166,9 +222,17 @@ public final class Peer {
         return refused == null;
     }
 
+    /** Lets a thread write the queued messages of a type, perhaps this one. */
+    public void flush(MessageType type) {
+        if (type == MessageType.MsgApp) {
+            msgApp.flush();
+        }
+        // It also takes MsgApp while the msgapp lane is detached.
+        message.flush();
+    }
+
     /**
-     * Sends a message as {@link #send} does, but if the queue of its lane is full, the message waits for room. There
-     * will be room when the peer reads, or when the stream closes and the next dial fails.
+     * Sends a message as {@link #send} does, but if the queue of its lane is full, the message waits for space: until the peer reads, or the stream closes and the next dial fails.
      *
      * @return {@link RaftCallback#TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
      *     when it has been
@@ -216,7 +280,13 @@ public final class Peer {
         if (writer == null) {
             return pipeline.offer(m, bytes) ? null : DropReason.NO_ROUTE;
         }
-        return writer.offer(m, bytes, MessageClass.of(m.getType())) ? null : DropReason.QUEUE_FULL;
+        MessageClass messageClass = MessageClass.of(m.getType());
+        if (writer.offer(m, bytes, messageClass)) {
+            return null;
+        }
+        // The queue may be full of the caller's own batch.
+        writer.flushNow();
+        return writer.offer(m, bytes, messageClass) ? null : DropReason.QUEUE_FULL;
     }
 
     /** The writer of a lane; null for the pipeline, which has none. */
@@ -274,7 +344,9 @@ public final class Peer {
 
     /** Whether a lane has an open stream in one direction. */
     public boolean hasStream(StreamType type, Direction direction) {
-        return direction == Direction.OUTBOUND ? writer(type).isAttached() : inbound.isOpen(type);
+        return direction == Direction.OUTBOUND
+                ? writer(type).isAttached()
+                : inbound(type).open() != null;
     }
 
     /**
@@ -284,8 +356,10 @@ public final class Peer {
     private boolean isAlive(StreamType type, Direction direction) {
         long silence =
                 ALIVE_HEARTBEATS * environment.config().linkHeartbeatInterval().toNanos();
+        StreamReceiver open = inbound(type).open();
         return direction == Direction.INBOUND
-                && inbound.isAlive(type, environment.scheduler().nanoTime(), silence);
+                && open != null
+                && open.isAlive(environment.scheduler().nanoTime(), silence);
     }
 
     /**
@@ -350,25 +424,23 @@ public final class Peer {
      * @throws PeerUnreachableException if this peer has been removed meanwhile
      */
     public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence) {
-        StreamReceiver receiver = new StreamReceiver(
-                inbox, stats, inbound, type, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
-        stats.accepted();
-        inbound.opened(receiver);
         if (closed) {
-            PeerUnreachableException gone = new PeerUnreachableException("peer " + id + " has been removed");
-            receiver.close(gone);
-            throw gone;
+            throw new PeerUnreachableException("peer " + id + " has been removed");
         }
+        InboundLane lane = inbound(type);
+        StreamReceiver receiver = new StreamReceiver(
+                inbox, stats, lane, mailbox, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
+        mailbox.execute(() -> lane.accepted(receiver));
         return receiver;
     }
 
     /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */
-    public boolean isReadByEtcd(StreamType type) {
+    boolean isReadByEtcd(StreamType type) {
         return duplicates.isHeldWithoutInstance(type, Direction.OUTBOUND);
     }
 
     /** {@linkplain OutboundStream#finish Finishes} the stream that this member writes on a lane, if there is one. */
-    public void finishStream(StreamType type) {
+    void finishStream(StreamType type) {
         writer(type).finish();
     }
 
@@ -377,7 +449,7 @@ public final class Peer {
         if (direction == Direction.OUTBOUND) {
             writer(type).detach(cause);
         } else {
-            inbound.close(type, cause);
+            mailbox.execute(() -> inbound(type).closeStream(cause));
         }
     }
 
@@ -442,10 +514,20 @@ public final class Peer {
     }
 
     /** A dial of one of the peer's URLs has failed. The next dial uses another URL. */
-    public void dialFailed(StreamType type, URI url, RaftTransportException cause) {
+    void dialFailed(StreamType type, URI url, RaftTransportException cause) {
         urls.unreachable(url);
         writer(type).dialFailed();
         stats.dialFailed(type, url, cause);
+    }
+
+    /** A dial that the coupler has asked for is not made. */
+    void dialAbandoned(StreamType type, RaftTransportException cause) {
+        stats.dialAbandoned(type, cause);
+    }
+
+    /** The peer has announced its version, in a request for a stream or in its response to one. */
+    public void versionAnnounced(ServerVersion version) {
+        stats.versionAnnounced(version);
     }
 
     /** Keeps the result of a probe. */
@@ -456,14 +538,17 @@ public final class Peer {
     /** Closes all streams in both directions, and drops the messages that are queued. */
     public void close() {
         closed = true;
-        ticker.close();
+
         stats.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
-        msgApp.close(DropReason.CLOSED, cause);
-        message.close(DropReason.CLOSED, cause);
+        msgApp.close(cause);
+        message.close(cause);
         pipeline.close();
         inbox.close();
-        inbound.close(cause);
+        mailbox.execute(() -> {
+            ticks.cancel();
+            inbound.values().forEach(lane -> lane.close(cause));
+        });
     }
 
     public MemberId id() {
@@ -520,6 +605,6 @@ public final class Peer {
     @Override
     public String toString() {
         return "peer " + id + " (" + dialect + ") at " + urls.urls() + (closed ? ", closed" : paused ? ", paused" : "")
-                + ", " + msgApp + ", " + message + ", " + pipeline + ", " + inbound;
+                + ", " + msgApp + ", " + message + ", " + pipeline;
     }
 }

@@ -4,23 +4,25 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.spi.relay.GuardedCoupler;
 import dev.rafthttp.spi.relay.StreamCoupler;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * What all peers of a transport share.
  *
  * @param callback the Raft node, which takes messages
  * @param reports reports all other events to the Raft node
- * @param executor runs reports, proposals that Raft held, and the writeScheduler. It must start a task even while others
+ * @param executor runs reports, proposals that Raft held, and the write scheduler. It must start a task even while others
  *     block. It must not reject a task, not even while the transport closes, when it may run the task on the caller's
  *     thread
- * @param writeScheduler write the lanes that senders do not write themselves
+ * @param writeScheduler runs the mailboxes that no posting thread runs
  * @param random for jitter. Thread-safe
  * @param received the memory that all streams and posts may take while they receive. Each peer has a share of it
  */
@@ -32,14 +34,9 @@ public record PeerEnvironment(
         Executor executor,
         WriteScheduler writeScheduler,
         RandomGenerator random,
-        TransportListener metrics,
+        Listeners listeners,
         StreamCoupler coupler,
         MemoryBudget received) {
-
-    public PeerEnvironment {
-        metrics = GuardedMetrics.of(metrics, scheduler);
-        coupler = GuardedCoupler.of(coupler);
-    }
 
     /** The environment of a new transport. */
     public PeerEnvironment(
@@ -48,7 +45,7 @@ public record PeerEnvironment(
             Scheduler scheduler,
             Executor executor,
             RandomGenerator random,
-            TransportListener metrics,
+            List<TransportListener> listeners,
             StreamCoupler coupler,
             MemoryBudget received) {
         this(
@@ -57,9 +54,10 @@ public record PeerEnvironment(
                 new RaftReports(callback, executor, scheduler),
                 scheduler,
                 executor,
-                WriteScheduler.ofProcessors(executor, scheduler.nanoTime()),
+                WriteScheduler.ofProcessors(executor, scheduler),
                 random,
-                metrics,
+                new Listeners(
+                        Stream.concat(Stream.of(coupler), listeners.stream()).toList(), scheduler),
                 coupler,
                 received);
     }

@@ -8,9 +8,10 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,10 +20,10 @@ import org.slf4j.LoggerFactory;
  * Sends messages to a peer in one post each: MsgSnap always, and other messages while no stream is attached; etcd's
  * {@code pipeline}. Posts may overtake each other.
  *
- * <p>It has no thread of its own. A sender starts a post if fewer than the limit are under way. The thread that
- * completes a post starts the next.
+ * <p>Any thread may call the methods that are not private. The state belongs to the mailbox.
  */
-public final class Pipeline {
+final class Pipeline {
+
     private static final Logger LOG = LoggerFactory.getLogger(Pipeline.class);
 
     private final SendQueue queue;
@@ -31,91 +32,85 @@ public final class Pipeline {
     private final UrlPicker urls;
     private final Clock clock;
     private final PeerStats stats;
+    private final Mailbox mailbox;
+    private final Flusher flusher;
 
+    /** Also read for the status. */
     private final AtomicInteger inFlight = new AtomicInteger();
-    private final AtomicBoolean draining = new AtomicBoolean();
-    private volatile boolean closed;
 
-    public Pipeline(TransportConfig config, Clock clock, Poster poster, UrlPicker urls, PeerStats stats) {
+    private boolean closed;
+
+    Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
         this.queue = new SendQueue(config.pipelineQueue(), config.queueBytes(), false);
         this.maxInFlight = config.pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
         this.clock = clock;
         this.stats = stats;
+        this.mailbox = mailbox;
+        this.flusher = new Flusher(mailbox, this::step);
     }
 
-    /** Queues a message, or returns false if the queue is full. Never blocks. */
-    public boolean offer(Message message, int bytes) {
+    /** Queues a message, and posts it if fewer than the limit are under way. Returns false if the queue is full. */
+    boolean offer(Message message, int bytes) {
         if (!queue.offer(message, bytes, MessageClass.URGENT)) {
             return false;
         }
-        drain();
+        flusher.signal();
         return true;
     }
 
-    /**
-     * Drops the messages that are queued, and all that still come. Posts under way end when the HTTP client is closed.
-     */
-    public void close() {
-        closed = true;
-        drain();
+    /** Drops the messages that are queued, and all that still come. Posts under way end when the HTTP client is closed. */
+    void close() {
+        mailbox.execute(() -> {
+            closed = true;
+            flusher.signal();
+        });
     }
 
     /** The pipeline at this moment. */
-    public LaneStatus status() {
+    LaneStatus status() {
         return stats.status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
     }
 
-    private void drain() {
-        while (hasWork() && draining.compareAndSet(false, true)) {
-            try {
-                while (closed || inFlight.get() < maxInFlight) {
-                    Message message = queue.poll();
-                    if (message == null) {
-                        break;
-                    }
-                    if (closed) {
-                        queue.release();
-                        stats.dropped(Lane.PIPELINE, message, DropReason.CLOSED);
-                    } else {
-                        post(message);
-                    }
-                }
-            } finally {
-                draining.set(false);
+    private boolean step() {
+        while (closed || inFlight.get() < maxInFlight) {
+            Message message = queue.poll();
+            if (message == null) {
+                break;
+            }
+            if (closed) {
+                queue.release();
+                stats.dropped(Lane.PIPELINE, message, DropReason.CLOSED);
+            } else {
+                post(message);
             }
         }
-    }
-
-    private boolean hasWork() {
-        return (closed || inFlight.get() < maxInFlight) && !queue.isEmpty();
+        return false;
     }
 
     private void post(Message message) {
-        URI url = urls.pick();
-        Post post = new Post(message, url, clock.nanoTime());
+        Post post = new Post(message, urls.pick(), clock.nanoTime());
         // Under way before it leaves the queue, so that the status never misses it.
         inFlight.incrementAndGet();
         queue.release();
         try {
-            poster.post(url, message, post);
+            poster.post(post.url, message, post);
         } catch (RuntimeException | Error e) {
-            // If the poster still tells an outcome, it is ignored.
-            LOG.error("a post to {} could not be started", url, e);
+            // The copy of a large message may not fit in the heap. Only this post is affected.
             post.failed(e);
+            LOG.error("a post to {} could not be started", post.url, e);
         }
     }
 
-    /** One post under way. */
+    /** One post under way. Only its first outcome counts. */
     private final class Post implements Poster.Outcome {
+
         private final Message message;
         private final URI url;
         private final long startNanos;
-        private volatile boolean begun;
-
-        /** Whether the post has ended. Only the first outcome counts, even if the poster tells more. */
-        private final AtomicBoolean over = new AtomicBoolean();
+        private boolean begun;
+        private boolean over;
 
         Post(Message message, URI url, long startNanos) {
             this.message = message;
@@ -125,21 +120,22 @@ public final class Pipeline {
 
         @Override
         public void begun() {
-            if (over.get()) {
-                return;
-            }
-            begun = true;
-            stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+            mailbox.execute(() -> {
+                if (!over) {
+                    begun = true;
+                    stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+                }
+            });
         }
 
         @Override
         public void delivered() {
-            endWith(() -> stats.posted(message, clock.nanoTime() - startNanos));
+            end(() -> stats.posted(message, clock.nanoTime() - startNanos));
         }
 
         @Override
         public void refused(RaftTransportException cause) {
-            endWith(() -> {
+            end(() -> {
                 urls.unreachable(url);
                 stats.postRefused(message, cause);
             });
@@ -147,25 +143,24 @@ public final class Pipeline {
 
         @Override
         public void failed(Throwable cause) {
-            endWith(() -> {
+            end(() -> {
                 urls.unreachable(url);
                 stats.postFailed(message, begun, cause);
             });
         }
 
-        /** Enters the outcome in the statistics, once, and starts the next post, even if the stats throws an exception. */
-        private void endWith(Runnable accounting) {
-            if (!over.compareAndSet(false, true)) {
-                return;
-            }
-            try {
-                accounting.run();
-            } catch (RuntimeException | Error e) {
-                LOG.error("the outcome of a post of {} to {} was not recorded", message.getType(), url, e);
-            } finally {
-                inFlight.decrementAndGet();
-            }
-            drain();
+        private void end(Runnable outcome) {
+            mailbox.execute(() -> {
+                if (!over) {
+                    over = true;
+                    flusher.signal();
+                    try {
+                        outcome.run();
+                    } finally {
+                        inFlight.decrementAndGet();
+                    }
+                }
+            });
         }
     }
 

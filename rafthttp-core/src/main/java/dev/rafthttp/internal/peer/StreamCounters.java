@@ -5,8 +5,7 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 
 /**
- * Counts the messages of one stream: sent, written, and delivered according to the other end. Guarded by its own lock,
- * which is taken twice per batch and once per acknowledgement.
+ * Counts the messages of one stream: sent, written, and delivered according to the other end. Belongs to the mailbox of its lane.
  */
 final class StreamCounters {
     /** More link heartbeats are on the way only under backpressure. The older ones then give no round trip. */
@@ -31,8 +30,6 @@ final class StreamCounters {
     /** The same for the last link heartbeat that followed another without a message between them. */
     private long sentAtSilence;
 
-    private boolean ended;
-
     /** @param acknowledged whether the other end sends acknowledgements */
     StreamCounters(PeerStats stats, Lane lane, boolean acknowledged) {
         this.stats = stats;
@@ -41,17 +38,17 @@ final class StreamCounters {
     }
 
     /** Messages were encoded, and must be written now. */
-    synchronized void sent(int messages) {
+    void sent(int messages) {
         sent += messages;
     }
 
     /** The operating system has all bytes of these messages. */
-    synchronized void written(int messages) {
+    void written(int messages) {
         written += messages;
     }
 
     /** A link heartbeat was encoded behind all messages so far. */
-    synchronized void linkHeartbeatSent(long nowNanos) {
+    void linkHeartbeatSent(long nowNanos) {
         if (sent == sentAtHeartbeat) {
             sentAtSilence = sent;
         }
@@ -65,10 +62,8 @@ final class StreamCounters {
      * @return the round trip of the oldest link heartbeat that this answers, in nanoseconds; 0 if it answers none
      * @throws PeerUnreachableException if a number is impossible
      */
-    synchronized long acknowledged(Acknowledgement ack, long nowNanos) {
-        if (ended) {
-            return 0;
-        }
+    long acknowledged(Acknowledgement ack, long nowNanos) {
+
         long total = ack.delivered();
         if (total < delivered || total > sent) {
             throw new PeerUnreachableException("impossible acknowledgement of " + Long.toUnsignedString(total)
@@ -91,9 +86,8 @@ final class StreamCounters {
                 : 0;
     }
 
-    /** The stream has closed. Returns how many messages are in doubt. */
-    synchronized long end() {
-        ended = true;
+    /** How many messages are in doubt if the stream closes now. */
+    long inDoubt() {
         // WIRE: in etcd's dialect nothing is acknowledged. Messages that were written completely count as sent and
         // nothing more. Messages that were not written completely are in doubt.
         return sent - (acknowledged ? delivered : written);
@@ -103,7 +97,7 @@ final class StreamCounters {
      * How many messages the stream still has to bring to the other end. If the other end does not say what it
      * has dropped, such a message counts until the stream has been silent from one link heartbeat to the next.
      */
-    synchronized long underWay() {
+    long underWay() {
         return sent - (acknowledged ? Math.max(delivered + refused, sentAtSilence) : written);
     }
 }

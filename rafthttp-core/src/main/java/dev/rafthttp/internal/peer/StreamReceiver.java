@@ -7,18 +7,19 @@ import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Receives one stream from a peer: decodes its bytes and gives the messages to Raft in order; etcd's
  * {@code streamReader}, without the dialling.
  *
- * <p>One thread at a time brings bytes. While Raft holds a message that it has not taken yet, {@link #receive} takes no
+ * <p>The decoder belongs to the thread that reads the connection, one at a time, so that a message reaches Raft without a hand-over. The opening and the end of the stream are events of the peer's mailbox. While Raft holds a message that it has not taken yet, {@link #receive} takes no
  * more bytes, and the caller does not read the connection. No thread blocks.
  *
  * <p>All streams of a lane share one {@link DeliveryPermit}. When a new stream replaces an old one, it waits until Raft has taken
@@ -43,21 +44,25 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     private final Taker taker;
     private final PeerStats stats;
-    private final InboundStreams streams;
+    private final InboundLane lane;
+    private final Mailbox mailbox;
     private final StreamType type;
     private final FrameDecoder decoder;
     private final InboundStream stream;
-    private final DeliveryPermit turn;
+    private final DeliveryPermit permit;
     private final Clock clock;
     private final long maxSilenceNanos;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
 
-    private final AtomicReference<Told> told = new AtomicReference<>(Told.NOTHING);
-    private volatile @Nullable Throwable closeCause;
+    /** Set when the mailbox has closed the stream before this one, and the coupler lets this one be read. */
+    private volatile boolean readable;
+
+    /** Null if the stream has no return path. */
+    private volatile @Nullable AckWriter acks;
 
     /** Takes the messages of streams. */
     @FunctionalInterface
-    public interface Taker {
+    interface Taker {
         /**
          * Takes a message, on the thread that reads it, which then counts it. Must not block.
          *
@@ -67,26 +72,11 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         @Nullable CompletionStage<Void> take(Lane lane, Message message);
     }
 
-    /**
-     * What the stats has been told of the stream. It is told of the opening first and of the closing second, and the
-     * second call does not begin before the first has returned.
-     */
-    private enum Told {
-        NOTHING,
-        /** The reading thread is telling the stats that the stream is open. */
-        OPENING,
-        /** The stream was closed during {@link #OPENING}. The reading thread tells that next. */
-        OPENING_CLOSED,
-        OPEN,
-        CLOSED
-    }
-
-    // The next six belong to the reading thread.
+    // These belong to the reading thread.
 
     private final BatchCounter received;
 
-    /** Completed when the coupler lets the stream be read; null before the first bytes. */
-    private @Nullable CompletableFuture<Void> readable;
+    private boolean begun;
 
     /** Whether Raft is being called. It stays true if Raft threw an exception. */
     private boolean withRaft;
@@ -99,7 +89,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** Completed when Raft has taken the last message; null if Raft has taken it. */
     private @Nullable CompletionStage<Void> pending;
 
-    /** Whether Raft still holds the last message. Until it has taken it, this stream keeps the turn. */
+    /** Whether Raft still holds the last message. Until it has taken it, this stream keeps the permit. */
     private volatile boolean held;
 
     // A stream counts as silent while it waits for bytes, not while Raft takes messages.
@@ -112,26 +102,24 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final AtomicLong refused = new AtomicLong();
     private final AtomicLong linkHeartbeats = new AtomicLong();
 
-    /**
-     * @param streams the peer's streams, which forget this one when it closes
-     * @param maxSilenceNanos how long the stream may bring no byte before it is closed
-     */
-    public StreamReceiver(
+    /** @param maxSilenceNanos how long the stream may bring no byte before it is closed */
+    StreamReceiver(
             Taker taker,
             PeerStats stats,
-            InboundStreams streams,
-            StreamType type,
+            InboundLane lane,
+            Mailbox mailbox,
             FrameDecoder decoder,
             InboundStream stream,
             Clock clock,
             long maxSilenceNanos) {
         this.taker = taker;
         this.stats = stats;
-        this.streams = streams;
-        this.type = type;
+        this.lane = lane;
+        this.mailbox = mailbox;
+        this.type = lane.type();
         this.decoder = decoder;
         this.stream = stream;
-        this.turn = streams.turn(type);
+        this.permit = lane.permit();
         this.received = new BatchCounter(type.lane(), stats::received);
         this.clock = clock;
         this.maxSilenceNanos = maxSilenceNanos;
@@ -154,16 +142,20 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         receiving = true;
         begin();
         failIfClosed();
-        if (!isReadable() || held || !turn.take(this)) {
+        if (!readable || held || !permit.take(this)) {
             return false;
         }
+        long heartbeats = linkHeartbeats.getPlain();
         try {
             decode(in);
         } finally {
             received.enter();
             if (pending == null) {
-                turn.giveBack();
+                permit.giveBack();
             }
+        }
+        if (linkHeartbeats.getPlain() != heartbeats) {
+            acknowledge();
         }
         if (pending != null) {
             hold(pending);
@@ -174,16 +166,21 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return true;
     }
 
-    /** Asks the coupler once. If it lets the stream wait, the reader is resumed later. */
-    private boolean isReadable() {
-        if (readable == null) {
-            readable = stats.whenReadable(type).toCompletableFuture();
-        }
-        if (readable.isDone()) {
-            return true;
-        }
-        readable.thenRun(this::resume);
-        return false;
+    void allowReading() {
+        readable = true;
+        resume();
+    }
+
+    /**
+     * Gives the stream a return path. Call once, before the first bytes.
+     *
+     * @param output the body of the response.
+     * @param isFull whether the stream uses {@link Protocol#FULL_ACKS}
+     */
+    public AckWriter acknowledgeTo(AckWriter.Output output, boolean isFull, TransportConfig config) {
+        AckWriter writer = new AckWriter(output, this, isFull, config, clock, mailbox);
+        acks = writer;
+        return writer;
     }
 
     /** As {@link FrameDecoder#dueBytes}, for the next call of {@link #receive}. Called by the reading thread. */
@@ -223,7 +220,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             increment(delivered);
         }
         held = false;
-        turn.giveBack();
+        permit.giveBack();
         if (failure == null) {
             resume();
         } else {
@@ -244,9 +241,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return delivered() + linkHeartbeats() > 0 && nowNanos - waitingSinceNanos < silenceNanos;
     }
 
-    /** Closes the stream if nothing has come for too long. */
-    void tick(long nowNanos) {
-        if (!receiving) {
+    /** Acknowledges, and closes the stream if nothing has come for too long. */
+    void tick(long nowNanos, boolean mayCut) {
+        AckWriter writer = acks;
+        if (writer != null) {
+            writer.tick(nowNanos);
+        }
+        if (mayCut && !receiving) {
             long silence = nowNanos - waitingSinceNanos;
             if (silence >= maxSilenceNanos) {
                 close(new PeerUnreachableException("no byte for " + silence / 1_000_000 + " ms"));
@@ -254,24 +255,18 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
     }
 
-    /** For how long the stream cannot reach the last third of the silence that it may have. */
-    long restNanos(long nowNanos) {
-        return maxSilenceNanos / 3 * 2 - (receiving ? 0 : nowNanos - waitingSinceNanos);
+    private void acknowledge() {
+        AckWriter writer = acks;
+        if (writer != null) {
+            writer.linkHeartbeatRead();
+        }
     }
 
-    /**
-     * Tells the statistics that the stream is open, if its first byte has not done so. Called by the thread that will read.
-     */
+    /** Announces that the stream is in use, if its first byte has not done so. Called by the thread that will read. */
     public void begin() {
-        if (told.get() != Told.NOTHING || !told.compareAndSet(Told.NOTHING, Told.OPENING)) {
-            return;
-        }
-        try {
-            stats.begun(type);
-        } finally {
-            if (!told.compareAndSet(Told.OPENING, Told.OPEN)) {
-                tellEnd(Objects.requireNonNull(closeCause));
-            }
+        if (!begun) {
+            begun = true;
+            mailbox.execute(() -> lane.begun(this));
         }
     }
 
@@ -289,25 +284,26 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     /** Closes the stream. Raft is given no more messages, except one that it is just taking. Any thread. */
     public void close(Throwable cause) {
-        if (closed.compareAndSet(false, true)) {
-            closeCause = cause;
+        if (closeCause.compareAndSet(null, cause)) {
             try {
                 decoder.close();
                 stream.close(cause);
             } finally {
-                Told before = told.getAndUpdate(now -> now == Told.OPENING ? Told.OPENING_CLOSED : Told.CLOSED);
-                if (before != Told.OPENING) {
-                    tellEnd(cause);
-                }
+                mailbox.execute(() -> lane.ended(this, cause));
                 // A reader that waits for Raft now finds that the stream is closed.
                 resume();
             }
         }
     }
 
-    private void tellEnd(Throwable cause) {
-        streams.closed(this);
-        stats.ended(type, cause);
+    /** Closes the stream, and returns the cause with which it was closed first. */
+    Throwable closeOrCause(Throwable cause) {
+        close(cause);
+        return Objects.requireNonNull(closeCause.get());
+    }
+
+    boolean isClosed() {
+        return closeCause.get() != null;
     }
 
     /**
@@ -381,7 +377,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     void failIfClosed() {
-        if (closed.get()) {
+        if (isClosed()) {
             throw new PeerUnreachableException("the stream has been closed");
         }
     }
@@ -389,6 +385,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     @Override
     public String toString() {
         return type.label() + " stream, " + delivered + " messages delivered" + (held ? ", Raft holds the next" : "")
-                + (closed.get() ? ", closed" : "");
+                + (isClosed() ? ", closed" : "");
     }
 }

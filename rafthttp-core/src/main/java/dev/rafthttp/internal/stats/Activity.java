@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.spi.PeerListener;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class Activity {
     private final Clock clock;
-    private final PeerListener metrics;
+    private final Consumer<Boolean> changed;
     private int attachedStreams;
     private boolean closed;
     private @Nullable Instant since;
 
-    Activity(Clock clock, PeerListener metrics) {
+    Activity(Clock clock, Consumer<Boolean> changed) {
         this.clock = clock;
-        this.metrics = metrics;
+        this.changed = changed;
     }
 
     synchronized void attached() {
@@ -57,14 +57,14 @@ final class Activity {
     private void begin() {
         if (since == null && !closed) {
             since = clock.now();
-            metrics.active(true);
+            changed.accept(true);
         }
     }
 
     private void end() {
         if (since != null) {
             since = null;
-            metrics.active(false);
+            changed.accept(false);
         }
     }
 

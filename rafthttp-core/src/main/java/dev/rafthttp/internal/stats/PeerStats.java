@@ -11,6 +11,7 @@ import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
@@ -19,16 +20,13 @@ import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,11 +36,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stats of one peer. Every event between this member and the peer is entered here once, by the class that notices
- * it. The stats counts the event, passes it to the metrics, logs it, and tells the coupler and Raft.
+ * The one place for the events between this member and a peer. Each is recorded here once, by the class that notices it. This class
+ * counts it for the status, passes it to the listeners, logs it, and reports it to Raft.
  *
- * <p>Any thread. No method blocks. {@link #sent} and {@link #received} are on the message path, called by a
- * {@link BatchCounter}, and neither lock nor allocate. The metrics and the coupler must not throw: they are given to the statistics with their guards.
+ * <p>Any thread. No method blocks or throws. {@link #sent} and {@link #received} are on the message path, called by a
+ * {@link BatchCounter}, and neither lock nor allocate.
  */
 public class PeerStats {
     private static final Logger LOG = LoggerFactory.getLogger(PeerStats.class);
@@ -56,9 +54,8 @@ public class PeerStats {
     private final MemberId peer;
     private final Supplier<List<URI>> urls;
     private final Dialect dialect;
-    private final TransportListener transportMetrics;
-    private final PeerListener metrics;
-    private final StreamCoupler coupler;
+    private final Listeners transport;
+    private final Listeners.OfPeer listeners;
     private final RaftReports reports;
     private final Clock clock;
     private final LaneStats[] lanes;
@@ -78,7 +75,7 @@ public class PeerStats {
 
     /** The counts and the log limit of one lane. */
     private static final class LaneStats {
-        private final LaneCounters account = new LaneCounters();
+        private final LaneCounters counters = new LaneCounters();
         private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
         private final LogLimiter streamLog;
 
@@ -88,7 +85,7 @@ public class PeerStats {
     }
 
     /**
-     * Opens an empty stats.
+     * Begins with all counts at zero.
      *
      * @param config names this member, and says when a peer is slow
      * @param urls where the peer is now, for log lines
@@ -99,32 +96,31 @@ public class PeerStats {
             MemberId peer,
             Supplier<List<URI>> urls,
             Dialect dialect,
-            TransportListener metrics,
-            StreamCoupler coupler,
+            Listeners transport,
             RaftReports reports,
             Scheduler scheduler) {
         this.peer = peer;
         this.urls = urls;
         this.dialect = dialect;
-        this.transportMetrics = metrics;
-        this.metrics = metrics.forPeer(peer);
-        this.coupler = coupler;
+        this.transport = transport;
+        this.listeners = transport.forPeer(peer);
         this.reports = reports;
         this.clock = scheduler;
         this.lanes =
                 Stream.of(Lane.values()).map(lane -> new LaneStats(scheduler)).toArray(LaneStats[]::new);
-        this.activity = new Activity(scheduler, this.metrics);
-        this.outage = new UnreachableReporter(scheduler, peer, this.metrics, reports);
+        this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.active(active)));
+        this.outage =
+                new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
         this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
         this.dropLog = new DropLog(config.memberId(), peer, scheduler);
         this.processLog = new LogLimiter(scheduler::nanoTime);
     }
 
-    private LaneCounters account(Lane lane) {
-        return book(lane).account;
+    private LaneCounters counters(Lane lane) {
+        return lane(lane).counters;
     }
 
-    private LaneStats book(Lane lane) {
+    private LaneStats lane(Lane lane) {
         return lanes[lane.ordinal()];
     }
 
@@ -137,20 +133,20 @@ public class PeerStats {
      * @param bytes the size of their frames or of the post
      */
     public void sent(Lane lane, MessageType type, int messages, long bytes) {
-        account(lane).sent(messages);
-        metrics.sent(lane, type, messages, bytes);
+        counters(lane).sent(messages);
+        listeners.tellMessages(Direction.OUTBOUND, lane, type, messages, bytes);
     }
 
     /** The peer has confirmed messages of a stream. */
     public void delivered(Lane lane, long messages) {
-        account(lane).delivered(messages);
+        counters(lane).delivered(messages);
     }
 
     /** A stream has closed, or a post has failed, and nobody knows whether the peer has these messages. */
     public void inDoubt(Lane lane, long messages) {
         if (messages > 0) {
-            account(lane).inDoubt(messages);
-            metrics.inDoubt(lane, messages);
+            counters(lane).inDoubt(messages);
+            listeners.tell(each -> each.inDoubt(lane, messages));
             if (lane != Lane.PIPELINE && !closed) {
                 delay.lost(clock.nanoTime());
             }
@@ -159,8 +155,8 @@ public class PeerStats {
 
     /** A message to the peer is dropped. */
     public void dropped(Lane lane, Message m, DropReason reason) {
-        account(lane).dropped(reason);
-        metrics.dropped(lane, m.getType(), reason);
+        counters(lane).dropped(reason);
+        listeners.tell(each -> each.dropped(lane, m.getType(), reason));
         boolean isPostsEnd = reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE;
         if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
             reports.snapshot(peer, SnapshotStatus.FAILURE);
@@ -194,14 +190,14 @@ public class PeerStats {
         streamLine(type)
                 .ifPresent(
                         end -> LOG.info("attached the {} stream to peer {} at {}{}", type.label(), peer, place(), end));
-        metrics.attached(type.lane());
+
         reachable();
-        coupler.opened(peer, type, Direction.OUTBOUND);
+        listeners.tell(each -> each.streamOpened(type, Direction.OUTBOUND));
     }
 
     /** A stream to the peer that was attached has closed. */
     public void detached(StreamType type, Throwable cause) {
-        metrics.detached(type.lane());
+
         delay.detached(type.lane());
         failure(type.lane(), cause);
         activity.detached();
@@ -217,21 +213,21 @@ public class PeerStats {
                             end));
             outage.lost();
         }
-        coupler.closed(peer, type, Direction.OUTBOUND, cause);
+        listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
     }
 
     /** A stream to the peer that was attached has ended properly, because this member opens it again. */
     public void finished(StreamType type, Throwable cause) {
-        metrics.detached(type.lane());
+
         activity.detached();
-        coupler.closed(peer, type, Direction.OUTBOUND, cause);
+        listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
     }
 
     /**
      * A lane failed because of this member: its encoder, its sink, or other code of the transport threw an exception.
      */
     public void failed(StreamType type, Throwable cause) {
-        metrics.failed(type.lane());
+        listeners.tell(each -> each.failed(type.lane()));
         countIfError(cause);
         LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
     }
@@ -241,7 +237,17 @@ public class PeerStats {
         failure(type.lane(), cause);
         outage.dialFailed();
         LOG.debug("peer {} cannot be dialled at {} for the {} lane: {}", peer, url, type.label(), cause.getMessage());
-        coupler.refused(peer, type, cause);
+        dialAbandoned(type, cause);
+    }
+
+    /** A dial that the coupler has asked for is not made. */
+    public void dialAbandoned(StreamType type, RaftTransportException cause) {
+        listeners.tell(each -> each.dialFailed(type, cause));
+    }
+
+    /** The peer has announced its version. */
+    public void versionAnnounced(ServerVersion version) {
+        listeners.tell(each -> each.versionAnnounced(version));
     }
 
     /** A link heartbeat of a stream was answered. */
@@ -250,9 +256,9 @@ public class PeerStats {
             hasStreamRoundTrips = true;
             delay.detached(Lane.PIPELINE);
         }
-        book(type.lane()).roundTrips.record(nanos);
+        lane(type.lane()).roundTrips.record(nanos);
         delay.roundTrip(type.lane(), nanos);
-        metrics.roundTrip(type.lane(), nanos);
+        listeners.tell(each -> each.roundTrip(type.lane(), nanos));
     }
 
     /** The oldest message of a lane has waited for so long. */
@@ -264,7 +270,7 @@ public class PeerStats {
 
     /** The peer has taken a message that was posted. */
     public void posted(Message m, long tookNanos) {
-        account(Lane.PIPELINE).delivered(1);
+        counters(Lane.PIPELINE).delivered(1);
         if (isMsgApp(m)) {
             follower.succeeded(tookNanos, 1);
         }
@@ -320,7 +326,7 @@ public class PeerStats {
 
     /** A snapshot with its data begins to be sent. One of the next three methods tells how that ended. */
     public void snapshotSending() {
-        metrics.snapshotSending();
+        listeners.tell(PeerListener::snapshotSending);
     }
 
     /**
@@ -329,7 +335,7 @@ public class PeerStats {
      * @param bytes of the message and the snapshot data
      */
     public void snapshotSent(Message m, long bytes, long tookNanos) {
-        metrics.snapshotSent(bytes, tookNanos);
+        listeners.tell(each -> each.snapshotSent(bytes, tookNanos));
         posted(m, tookNanos);
     }
 
@@ -339,7 +345,7 @@ public class PeerStats {
      * @param bytes how many were handed to the network
      */
     public void snapshotRefused(Message m, long bytes, RaftTransportException cause) {
-        metrics.snapshotSendFailed(bytes);
+        listeners.tell(each -> each.snapshotSendFailed(bytes));
         postRefused(m, cause);
     }
 
@@ -350,7 +356,7 @@ public class PeerStats {
      * @param bytes how many were handed to the network
      */
     public void snapshotFailed(Message m, boolean begun, long bytes, RaftTransportException cause) {
-        metrics.snapshotSendFailed(bytes);
+        listeners.tell(each -> each.snapshotSendFailed(bytes));
         postFailed(m, begun, cause);
     }
 
@@ -364,13 +370,13 @@ public class PeerStats {
      */
     public void received(Lane lane, MessageType type, int messages, long bytes) {
         received.add(messages);
-        metrics.received(lane, type, messages, bytes);
+        listeners.tellMessages(Direction.INBOUND, lane, type, messages, bytes);
     }
 
     /** A message of the peer is dropped instead of given to Raft. A refused post is logged where it is answered. */
     public void droppedReceived(Lane lane, Message m, DropReason reason) {
-        account(lane).dropped(reason);
-        metrics.droppedReceived(lane, m.getType(), reason);
+        counters(lane).dropped(reason);
+        listeners.tell(each -> each.droppedReceived(lane, m.getType(), reason));
         switch (reason) {
             case PAUSED, CLOSED -> {}
             case PROPOSALS_FULL -> dropLog.received(lane, m, reason);
@@ -384,7 +390,7 @@ public class PeerStats {
 
     /** Raft failed to take a message of the peer. A failed post is logged where it is answered. */
     public void processFailed(Lane lane, MessageType type, Throwable failure) {
-        metrics.processFailed(lane, type);
+        listeners.tell(each -> each.processFailed(lane, type));
         long suppressed = lane == Lane.PIPELINE ? -1 : processLog.acquire();
         if (suppressed >= 0) {
             LOG.warn(
@@ -406,12 +412,7 @@ public class PeerStats {
 
     /** A stream that the peer writes is open. */
     public void begun(StreamType type) {
-        coupler.opened(peer, type, Direction.INBOUND);
-    }
-
-    /** As {@link StreamCoupler#whenReadable}. */
-    public CompletionStage<Void> whenReadable(StreamType type) {
-        return coupler.whenReadable(peer, type);
+        listeners.tell(each -> each.streamOpened(type, Direction.INBOUND));
     }
 
     /** An accepted stream that the peer writes has closed. */
@@ -420,42 +421,42 @@ public class PeerStats {
         if (dialect == Dialect.ETCD) {
             activity.detached();
         }
-        coupler.closed(peer, type, Direction.INBOUND, cause);
+        listeners.tell(each -> each.streamClosed(type, Direction.INBOUND, cause));
     }
 
     /** A stream of the peer brought bytes that are not a frame. */
     public void corrupt(StreamType type) {
-        metrics.corrupt(type.lane());
+        listeners.tell(each -> each.corrupt(type.lane()));
     }
 
     /** Another member's certificate came with a request in the peer's name, which was refused. */
     public void impersonated() {
         impersonated.increment();
-        metrics.impersonated();
+        listeners.tell(PeerListener::impersonated);
     }
 
     /** A snapshot with its data begins to arrive. One of the next two methods tells how that ended. */
     public void snapshotReceiving() {
-        metrics.snapshotReceiving();
+        listeners.tell(PeerListener::snapshotReceiving);
     }
 
     /** A snapshot is stored, and Raft has its message. */
     public void snapshotReceived(long bytes, long tookNanos) {
-        metrics.snapshotReceived(bytes, tookNanos);
+        listeners.tell(each -> each.snapshotReceived(bytes, tookNanos));
     }
 
     /** A snapshot did not arrive completely, or was refused. */
     public void snapshotReceiveFailed(long bytes) {
-        metrics.snapshotReceiveFailed(bytes);
+        listeners.tell(each -> each.snapshotReceiveFailed(bytes));
     }
 
     // The peer as a whole.
 
     /** The peer has been added. It may have been removed meanwhile. */
     public void started(Supplier<PeerStatus> status) {
-        metrics.started(status);
+        listeners.tell(each -> each.started(status));
         if (closed) {
-            metrics.closed();
+            listeners.tell(PeerListener::closed);
         }
     }
 
@@ -463,7 +464,7 @@ public class PeerStats {
     public void probed(ProbeStatus status) {
         probe = status;
         if (status.healthy()) {
-            metrics.roundTrip(Lane.PIPELINE, status.roundTripNanos());
+            listeners.tell(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
             if (!hasStreamRoundTrips) { // Nothing else shows a round trip.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
             }
@@ -489,7 +490,7 @@ public class PeerStats {
         closed = true;
         outage.close();
         activity.close();
-        metrics.closed();
+        listeners.tell(PeerListener::closed);
     }
 
     private void reachable() {
@@ -508,12 +509,12 @@ public class PeerStats {
 
     private void countIfError(Throwable cause) {
         if (Failures.isByError(cause)) {
-            transportMetrics.exchangeFailed();
+            transport.exchangeFailed();
         }
     }
 
     private void failure(Lane lane, Throwable cause) {
-        account(lane).failed(clock.now(), cause);
+        counters(lane).failed(clock.now(), cause);
     }
 
     /**
@@ -522,7 +523,7 @@ public class PeerStats {
      * @return the end of the line, which tells how many lines were left out; empty if this line is not to be logged
      */
     public Optional<String> streamLine(StreamType type) {
-        long suppressed = book(type.lane()).streamLog.acquire();
+        long suppressed = lane(type.lane()).streamLog.acquire();
         if (suppressed < 0) {
             return Optional.empty();
         }
@@ -533,14 +534,14 @@ public class PeerStats {
 
     /** The counts of a lane. The parameters after the lane are what only the lane itself knows. */
     public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long underWay) {
-        LaneStats book = book(lane);
-        return book.account.status(
+        LaneStats own = lane(lane);
+        return own.counters.status(
                 attached,
                 queuedMessages,
                 queuedBytes,
                 underWay,
-                book.roundTrips.quantile(0.5),
-                book.roundTrips.quantile(0.99));
+                own.roundTrips.quantile(0.5),
+                own.roundTrips.quantile(0.99));
     }
 
     /** How long it takes to hand MsgApp to the network. */
@@ -575,7 +576,7 @@ public class PeerStats {
 
     @Override
     public String toString() {
-        return "stats of peer " + peer + ", " + received + " messages received"
+        return "statistics of peer " + peer + ", " + received + " messages received"
                 + activeSince().map(since -> ", active since " + since).orElse(", not active");
     }
 }

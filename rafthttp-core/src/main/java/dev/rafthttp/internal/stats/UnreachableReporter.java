@@ -2,7 +2,6 @@ package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.spi.PeerListener;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,17 +16,17 @@ final class UnreachableReporter {
 
     private final Scheduler scheduler;
     private final MemberId peer;
-    private final PeerListener metrics;
+    private final Runnable reported;
     private final RaftReports reports;
     private final AtomicBoolean underWay = new AtomicBoolean();
     private final AtomicLong quietUntil;
     private volatile boolean closed;
 
-    UnreachableReporter(Scheduler scheduler, MemberId peer, PeerListener metrics, RaftReports reports) {
+    UnreachableReporter(Scheduler scheduler, MemberId peer, Runnable reported, RaftReports reports) {
         this.scheduler = scheduler;
         this.reports = reports;
         this.peer = peer;
-        this.metrics = metrics;
+        this.reported = reported;
         this.quietUntil = new AtomicLong(scheduler.nanoTime());
     }
 
@@ -75,7 +74,7 @@ final class UnreachableReporter {
         long until = quietUntil.get();
         boolean isDue = now - until >= 0 && quietUntil.compareAndSet(until, now + INTERVAL_NANOS);
         if (isDue) {
-            metrics.unreachable();
+            reported.run();
             reports.unreachable(peer);
         }
         return isDue;

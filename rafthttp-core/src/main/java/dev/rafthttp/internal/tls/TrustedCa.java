@@ -42,6 +42,10 @@ public final class TrustedCa {
         return Optional.of(read(file)).filter(now -> !now.certificates.equals(certificates));
     }
 
+    public Path file() {
+        return file;
+    }
+
     /** A context for connections to servers whose certificates come from these CAs. */
     public SSLContext newContext() {
         return PeerTrust.of(certificates, AllowedPeers.ANY, RevokedCertificates.NONE)

@@ -11,8 +11,7 @@ public interface Scheduler extends Clock {
     Cancellable schedule(Runnable task, long delayNanos);
 
     /**
-     * Runs a task again and again on the scheduler's thread, until it is cancelled; also after a run has thrown. Use
-     * this instead of a task that schedules itself, which ends for good if the heap is full at that moment.
+     * Runs a task again and again on the scheduler's thread, until it is cancelled; also after a run has thrown.
      *
      * @param delayNanos from now until the first run, in nanoseconds
      * @param periodNanos from the end of a run until the next, in nanoseconds; 1 or more

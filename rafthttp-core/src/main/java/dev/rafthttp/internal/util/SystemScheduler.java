@@ -4,6 +4,7 @@ import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.time.Instant;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -14,17 +15,32 @@ import org.slf4j.LoggerFactory;
 public final class SystemScheduler implements Scheduler, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemScheduler.class);
 
-    private final ScheduledThreadPoolExecutor executor;
+    private final ScheduledExecutorService executor;
+    private final boolean isOwned;
+    private volatile boolean closed;
 
     /** @param threadName the name of the thread, which is a daemon */
     public SystemScheduler(String threadName) {
-        executor = new ScheduledThreadPoolExecutor(1, task -> {
+        ScheduledThreadPoolExecutor own = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Thread(task, threadName);
             thread.setDaemon(true);
             return thread;
         });
-        executor.setRemoveOnCancelPolicy(true);
-        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        own.setRemoveOnCancelPolicy(true);
+        own.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor = own;
+        isOwned = true;
+    }
+
+    /** @param executor a user's own, which is never shut down */
+    public SystemScheduler(ScheduledExecutorService executor) {
+        this.executor = executor;
+        this.isOwned = false;
+    }
+
+    /** The thread, for timers of other libraries. */
+    public ScheduledExecutorService executor() {
+        return executor;
     }
 
     @Override
@@ -49,38 +65,39 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
                 guarded -> executor.scheduleWithFixedDelay(guarded, delayNanos, periodNanos, TimeUnit.NANOSECONDS));
     }
 
-    private static Cancellable submit(Runnable task, Function<Runnable, Future<?>> submission) {
+    private Cancellable submit(Runnable task, Function<Runnable, Future<?>> submission) {
         try {
             Future<?> future = submission.apply(() -> run(task));
             return () -> future.cancel(false);
-        } catch (RejectedExecutionException closed) {
+        } catch (RejectedExecutionException shutDown) {
             LOG.debug("a task is not run, because the scheduler is closed: {}", task);
             return Cancellable.NONE;
         }
     }
 
     /** Must not throw, because the executor does not repeat a task that has thrown. */
-    private static void run(Runnable task) {
+    private void run(Runnable task) {
         try {
-            task.run();
-        } catch (RuntimeException | Error e) {
-            try {
-                LOG.error("a scheduled task failed; other tasks are not affected", e);
-            } catch (OutOfMemoryError notLogged) {
-                // There is no memory for a line either. The next run matters more than the line.
+            if (!closed) {
+                task.run();
             }
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            LOG.error("a scheduled task failed; other tasks are not affected", e);
         }
     }
 
     /** Ends the thread. Tasks that have not begun will not run. */
     @Override
     public void close() {
-        executor.shutdownNow();
+        closed = true;
+        if (isOwned) {
+            executor.shutdownNow();
+        }
     }
 
     @Override
     public String toString() {
-        return "scheduler, " + executor.getQueue().size() + " tasks waiting"
-                + (executor.isShutdown() ? ", closed" : "");
+        return closed ? "closed scheduler" : "scheduler";
     }
 }

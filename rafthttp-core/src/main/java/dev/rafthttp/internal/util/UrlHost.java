@@ -13,6 +13,14 @@ import java.util.regex.Pattern;
  * @param port 0 to 65535, or -1 if there is none
  */
 public record UrlHost(String name, int port) {
+
+    /**
+     * An IP literal, as the host of a URL. No name has a colon. A name of only digits and dots is looked up like any
+     * other.
+     */
+    private static final Pattern IP_ADDRESS =
+            Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
+
     private static final int MAX_PORT = 65_535;
 
     private static final Pattern NAME_AND_PORT = Pattern.compile("([A-Za-z0-9_.-]+)(?::([0-9]{1,6}))?");
@@ -43,5 +51,10 @@ public record UrlHost(String name, int port) {
             throw new IllegalArgumentException("its port is " + port + ", not in 1 to " + MAX_PORT);
         }
         return new UrlHost(name, port);
+    }
+
+    /** Whether the host of a URL is an IP address, and not a name. */
+    public static boolean isLiteral(String host) {
+        return IP_ADDRESS.matcher(host).matches();
     }
 }

@@ -2,8 +2,8 @@ package dev.rafthttp.spi.relay;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.util.concurrent.CompletionStage;
 
 /**

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.peer.DuplicateMemberDetector.Slot;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

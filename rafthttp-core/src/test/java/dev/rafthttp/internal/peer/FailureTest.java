@@ -4,16 +4,15 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.label;
 import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.PeerFixture;
-import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
@@ -23,13 +22,14 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.GuardedCoupler;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -39,10 +39,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -60,7 +58,7 @@ class FailureTest {
     private final LogLines failedReports = LogLines.of(RaftReports.class);
     /** Which else tell of the failures, with thousands of lines of stack traces. */
     private final List<LogLines> stackTraces = Stream.of(
-                    Pipeline.class, WriteScheduler.class, PeerStats.class, GuardedCoupler.class)
+                    Pipeline.class, LimitedExecutor.class, Mailbox.class, PeerStats.class, Listeners.class)
             .map(LogLines::of)
             .toList();
 
@@ -78,9 +76,6 @@ class FailureTest {
     private static <T> T throwing(Class<T> type, Throwable failure) {
         return type.cast(Proxy.newProxyInstance(
                 FailureTest.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("dialsByItself")) {
-                        return true;
-                    }
                     throw failure;
                 }));
     }
@@ -98,33 +93,10 @@ class FailureTest {
                 fixture.scheduler,
                 executor,
                 new Random(1),
-                id -> metrics,
+                List.of(id -> metrics),
                 coupler,
                 MemoryBudget.unlimited());
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
-    }
-
-    @Test
-    void shouldLogOnceWhenTheMetricsOfManyMembersThrow() {
-        PeerEnvironment environment = new PeerEnvironment(
-                fixture.environment().config(),
-                fixture.raft,
-                fixture.scheduler,
-                fixture.executor,
-                new Random(1),
-                id -> throwing(PeerListener.class, FAILURES.get(0)),
-                StreamCoupler.NONE,
-                MemoryBudget.unlimited());
-        try (LogLines log = LogLines.of(GuardedMetrics.class)) {
-            for (int message = 0; message < 100; message++) {
-                // This happens for each message to a member that is not a peer.
-                environment
-                        .metrics()
-                        .forPeer(PeerBench.ID)
-                        .dropped(Lane.MESSAGE, MessageType.MsgHeartbeat, DropReason.UNKNOWN_PEER);
-            }
-            assertThat(log.all()).hasSize(1);
-        }
     }
 
     @Test
@@ -140,28 +112,6 @@ class FailureTest {
             self.setUncaughtExceptionHandler(null);
         }
         assertThat(uncaught).containsExactly(failure);
-    }
-
-    @Test
-    void shouldFreeTheTokenWhenTheSameErrorIsThrownAgainByWhoIsTold() {
-        OutOfMemoryError shared = new OutOfMemoryError("one and the same");
-        WriterBench bench = new WriterBench(builder -> builder, true, around -> new RecordingStats(around) {
-            @Override
-            public void failed(StreamType type, Throwable cause) {
-                throw shared;
-            }
-        });
-        FrameEncoder full = throwing(FrameEncoder.class, shared);
-        bench.writer.attach(sink, full, true);
-        bench.rest();
-        assertThat(bench.offer(heartbeat(1))).isTrue();
-        bench.fixture.executor.runAll();
-        bench.attach(new ScriptedSink());
-
-        assertThat(bench.offer(heartbeat(2))).isTrue();
-
-        bench.fixture.executor.runAll();
-        assertThat(bench.queue.messages()).isZero();
     }
 
     private Peer peer() {
@@ -196,8 +146,27 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldSendAndReceiveWhenTheCouplerThrows(Throwable failure) {
-        shouldSendAndReceive(peer(fixture.metrics, throwing(StreamCoupler.class, failure), fixture.executor));
+    void shouldSendAndReceiveWhenTheCouplerThrowsAtEvents(Throwable failure) {
+        StreamCoupler coupler = new StreamCoupler() {
+            @Override
+            public PeerListener forPeer(MemberId id) {
+                return throwing(PeerListener.class, failure);
+            }
+        };
+
+        shouldSendAndReceive(peer(fixture.metrics, coupler, fixture.executor));
+    }
+
+    @ParameterizedTest
+    @FieldSource("FAILURES")
+    void shouldCloseAStreamWhenTheCouplerThrowsAtWhetherItIsReadable(Throwable failure) {
+        Peer peer = peer(fixture.metrics, throwing(StreamCoupler.class, failure), fixture.executor);
+        List<Throwable> causes = new ArrayList<>();
+
+        peer.accept(StreamType.MESSAGE, new ScriptedInbound(causes::add), Duration.ofSeconds(3))
+                .begin();
+
+        assertThat(causes).containsExactly(failure);
     }
 
     private void shouldSendAndReceive(Peer peer) {
@@ -258,7 +227,9 @@ class FailureTest {
         send(peer, heartbeat(3));
 
         assertWritten(sink, heartbeat(2), heartbeat(3));
-        assertThat(fixture.metrics.count("failed", Lane.MESSAGE)).isEqualTo(1);
+        assertThat(fixture.metrics.count("failed", Lane.MESSAGE))
+                .as("the write and the close")
+                .isEqualTo(2);
     }
 
     @Test
@@ -290,7 +261,9 @@ class FailureTest {
         // If the peer believed this, it would begin a second write before the first has ended.
         assertThat(sink.writes()).hasSize(1);
         sink.succeed();
+        fixture.executor.runAll();
         sink.succeed();
+        fixture.executor.runAll();
         assertWritten(sink, heartbeat(2), heartbeat(3));
     }
 
@@ -338,31 +311,17 @@ class FailureTest {
         assertThat(lane(peer, Lane.PIPELINE).inDoubt()).isEqualTo(20);
     }
 
-    @Test
-    void shouldWriteOnTheSendersThreadWhenTheExecutorRejects() {
-        Peer peer = peer(fixture.metrics, StreamCoupler.NONE, task -> {
-            throw new RejectedExecutionException("no thread");
-        });
-        attach(peer, sink, new MessageEncoder());
-        // All but the first are left to the writeScheduler, since the lane wrote a moment ago.
-        for (int i = 0; i < 10; i++) {
-            assertThat(peer.send(heartbeat(i))).isTrue();
-        }
-
-        assertThat(WriterBench.framesIn(sink).messages()).hasSize(10);
-    }
-
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldDrainTheOtherLanesWhenOneThrows(Throwable failure) {
-        WriteScheduler writeScheduler = new WriteScheduler(fixture.executor, 1, 0);
+        WriteScheduler writeScheduler = new WriteScheduler(fixture.executor, 1, fixture.scheduler);
         List<String> drained = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            writeScheduler.execute(StreamType.MESSAGE, () -> FailureTest.<RuntimeException>sneakyThrow(failure));
+            writeScheduler.executeUrgent(() -> FailureTest.<RuntimeException>sneakyThrow(failure));
             fixture.executor.runAll();
         }
 
-        writeScheduler.execute(StreamType.MSGAPP, () -> drained.add("msgapp"));
+        writeScheduler.executeBulk(() -> drained.add("msgapp"));
         fixture.executor.runAll();
 
         assertThat(drained).containsExactly("msgapp");
@@ -387,40 +346,10 @@ class FailureTest {
         });
 
         for (int i = 0; i < 3; i++) {
-            Message proposal = heartbeat(i);
-            assertThatThrownBy(() -> proposals.offer(proposal)).isSameAs(failure);
+            assertThat(proposals.offer(heartbeat(i))).isTrue();
         }
 
         assertThat(processed).hasSize(3);
-    }
-
-    @Test
-    void shouldGiveRaftTheNextProposalWhenThereWasNoThreadToGoOnWith() {
-        List<String> processed = new ArrayList<>();
-        CompletableFuture<Void> first = new CompletableFuture<>();
-        Executor none = task -> {
-            throw new RejectedExecutionException("no thread");
-        };
-        ProposalQueue proposals = new ProposalQueue(10, 1000, none, new ProposalQueue.Recipient() {
-            @Override
-            public CompletionStage<Void> process(Message proposal) {
-                processed.add(label(proposal));
-                return processed.size() == 1 ? first : RaftCallback.TAKEN;
-            }
-
-            @Override
-            public void dropped(Message proposal) {
-                throw new AssertionError(DropReason.CLOSED);
-            }
-        });
-        proposals.offer(heartbeat(1));
-        proposals.offer(heartbeat(2));
-        first.complete(null);
-        assertThat(processed).containsExactly("MsgHeartbeat 1");
-
-        proposals.offer(heartbeat(3));
-
-        assertThat(processed).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2", "MsgHeartbeat 3");
     }
 
     @ParameterizedTest
@@ -485,7 +414,7 @@ class FailureTest {
                 fixture.scheduler,
                 fixture.executor,
                 new Random(1),
-                id -> fixture.metrics,
+                List.of(fixture.metrics),
                 StreamCoupler.NONE,
                 MemoryBudget.unlimited());
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);

@@ -20,8 +20,8 @@ import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
@@ -376,7 +376,7 @@ class PeerReceiveTest {
         assertThatThrownBy(() -> bench.accept(StreamType.MESSAGE, cause -> closed.add("closed")))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 has been removed");
-        assertThat(closed).containsExactly("closed");
+        assertThat(closed).as("the caller still has to send the refusal").isEmpty();
     }
 
     @ParameterizedTest

@@ -149,6 +149,7 @@ class PeerSendTest {
         bench.send(heartbeat(0), proposal(1), app(2), proposal(3), heartbeat(4), heartbeat(5));
 
         message.completeAtOnce().succeed();
+        bench.settle();
 
         assertThat(writtenTo(message))
                 .containsExactly(
@@ -220,7 +221,7 @@ class PeerSendTest {
         small.attach(StreamType.MESSAGE, message);
 
         small.send(proposal(1, 2 << 20), proposal(2, 2 << 10));
-        small.peer.writer(StreamType.MESSAGE).close(DropReason.CLOSED, new PeerUnreachableException("closed"));
+        small.peer.writer(StreamType.MESSAGE).close(new PeerUnreachableException("closed"));
         small.send(proposal(3, 2 << 10));
 
         assertThat(writtenTo(message)).containsExactly("MsgProp 2");

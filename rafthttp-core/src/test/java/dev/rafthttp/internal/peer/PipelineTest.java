@@ -16,6 +16,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -283,7 +284,8 @@ class PipelineTest {
     }
 
     private Pipeline pipeline(Poster to) {
-        return new Pipeline(fixture.environment().config(), fixture.scheduler, to, urls, stats);
+        return new Pipeline(
+                fixture.environment().config(), fixture.scheduler, new Mailbox(Runnable::run), to, urls, stats);
     }
 
     private boolean offer(Message message) {

@@ -11,9 +11,10 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -35,21 +36,27 @@ class StreamEventsTest {
 
     private Peer peer() {
         PeerEnvironment usual = fixture.environment();
-        StreamCoupler coupler = new StreamCoupler() {
+        PeerListener listener = new PeerListener() {
             @Override
-            public void opened(MemberId peer, StreamType type, Direction direction) {
+            public void streamOpened(StreamType type, Direction direction) {
                 whileOpening.run();
                 events.add("opened");
             }
 
             @Override
-            public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
-                return readable;
+            public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+                events.add("closed: " + cause.getMessage());
+            }
+        };
+        StreamCoupler coupler = new StreamCoupler() {
+            @Override
+            public PeerListener forPeer(MemberId id) {
+                return listener;
             }
 
             @Override
-            public void closed(MemberId peer, StreamType type, Direction direction, Throwable cause) {
-                events.add("closed: " + cause.getMessage());
+            public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
+                return readable;
             }
         };
         PeerEnvironment environment = new PeerEnvironment(
@@ -58,7 +65,7 @@ class StreamEventsTest {
                 fixture.scheduler,
                 fixture.executor,
                 new Random(1),
-                fixture.metrics,
+                List.of(fixture.metrics),
                 coupler,
                 MemoryBudget.unlimited());
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());

@@ -146,7 +146,7 @@ class StreamWriterAccountTest {
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
         bench.send(heartbeat(3));
-        sink.succeed();
+        bench.succeed(sink);
 
         sink.fail(new IOException("broken pipe"));
 
@@ -184,7 +184,7 @@ class StreamWriterAccountTest {
         bench.send(heartbeat(1));
         bench.send(app(1));
         bench.send(app(2));
-        sink.succeed();
+        bench.succeed(sink);
 
         sink.fail(new IOException("broken pipe"));
 
@@ -196,9 +196,10 @@ class StreamWriterAccountTest {
     void shouldRecordASuccessWhenTheStreamEndsAfterTheBatchWasWritten() {
         OutboundStream stream = bench.attach(sink.completeWhenTold());
         bench.send(app(1));
-        sink.onClose(sink::succeed);
+        sink.succeed();
 
         stream.close(RESET);
+        bench.fixture.executor.runAll();
 
         assertThat(bench.stats.follower().successes()).isEqualTo(1);
         assertThat(bench.stats.follower().failures()).isZero();
@@ -248,7 +249,7 @@ class StreamWriterAccountTest {
         bench.send(heartbeat(1));
         bench.fixture.scheduler.advance(Duration.ofMillis(500));
         bench.send(heartbeat(2));
-        bench.writer.tick(true);
+        bench.tick();
         bench.fixture.scheduler.advance(Duration.ofMillis(3));
 
         // This one was on its way already.
@@ -314,7 +315,7 @@ class StreamWriterAccountTest {
     private void writeLinkHeartbeat() {
         int before = sink.writes().size();
         bench.fixture.scheduler.advance(Duration.ofMillis(500));
-        bench.writer.tick(true);
+        bench.tick();
         assertThat(sink.writes()).hasSize(before + 1);
     }
 
@@ -327,10 +328,10 @@ class StreamWriterAccountTest {
             for (int i = 1; i <= messages; i++) {
                 bench.offer(app(i));
             }
-            sink.succeed();
+            bench.succeed(sink);
         }
         bench.fixture.scheduler.advance(time);
-        sink.succeed();
+        bench.succeed(sink);
         bench.rest();
     }
 

@@ -81,8 +81,8 @@ class StreamWriterDrainTest {
         bench.send(heartbeat(2));
         bench.send(heartbeat(3));
 
-        sink.succeed();
-        sink.succeed();
+        bench.succeed(sink);
+        bench.succeed(sink);
 
         assertThat(sink.writes()).hasSize(2);
         assertWritten(sink, heartbeat(1), heartbeat(2), heartbeat(3));
@@ -90,13 +90,13 @@ class StreamWriterDrainTest {
     }
 
     @Test
-    void shouldLeaveABacklogToTheExecutorAfterOneBatchWhenAWriteCompletes() {
+    void shouldLeaveABacklogToTheExecutorWhenAWriteCompletes() {
         bench.attach(sink.completeWhenTold());
         List<Message> backlog = backlogOfBatches(10);
 
         sink.completeAtOnce().succeed();
 
-        assertWritten(sink, backlog.subList(0, 2));
+        assertWritten(sink, backlog.subList(0, 1));
         bench.fixture.executor.runAll();
         assertWritten(sink, backlog);
     }
@@ -159,7 +159,7 @@ class StreamWriterDrainTest {
         bench.send(heartbeat(1));
         bench.send(heartbeat(2));
 
-        sink.completeAtOnce().succeed();
+        bench.succeed(sink.completeAtOnce());
 
         assertWritten(sink, app(0), heartbeat(1), heartbeat(2), proposal(1), app(1));
     }
@@ -170,8 +170,8 @@ class StreamWriterDrainTest {
         List<Message> backlog = backlogOfBatches(10);
         bench.send(heartbeat(1));
 
-        sink.succeed();
-        sink.succeed();
+        bench.succeed(sink);
+        bench.succeed(sink);
 
         assertWritten(sink, backlog.get(0), heartbeat(1), backlog.get(1));
     }
@@ -182,11 +182,11 @@ class StreamWriterDrainTest {
         bench.send(heartbeat(1));
 
         bench.fixture.scheduler.advance(Duration.ofMillis(497));
-        bench.writer.tick(true);
+        bench.tick();
         assertThat(framesIn(sink).linkHeartbeats()).isZero();
         bench.rest();
-        bench.writer.tick(true);
-        bench.writer.tick(true);
+        bench.tick();
+        bench.tick();
 
         assertThat(framesIn(sink).linkHeartbeats()).isEqualTo(1);
         assertWritten(sink, heartbeat(1));
@@ -200,7 +200,7 @@ class StreamWriterDrainTest {
         for (int i = 1; i <= 14; i++) {
             bench.send(heartbeat(i));
             bench.fixture.scheduler.advance(Duration.ofMillis(98));
-            bench.writer.tick(true);
+            bench.tick();
             bench.rest();
         }
 
@@ -213,9 +213,9 @@ class StreamWriterDrainTest {
         bench.send(heartbeat(1));
 
         bench.fixture.scheduler.advance(Duration.ofSeconds(4));
-        bench.writer.tick(true);
+        bench.tick();
         assertThat(sink.writes()).hasSize(1);
-        sink.completeAtOnce().succeed();
+        bench.succeed(sink.completeAtOnce());
 
         assertThat(framesIn(sink).linkHeartbeats()).isEqualTo(1);
     }
@@ -223,7 +223,7 @@ class StreamWriterDrainTest {
     @Test
     void shouldWriteNoLinkHeartbeatWhenNoStreamIsAttached() {
         bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        bench.writer.tick(true);
+        bench.tick();
 
         bench.attach(sink);
 

@@ -177,13 +177,14 @@ class StreamWriterPhaseTest {
         stillborn.close(RESET);
 
         bench.fixture.executor.runAll();
-        bench.rest();
+        bench.send(heartbeat(3));
         ScriptedSink newest = new ScriptedSink();
         bench.attach(newest);
 
         assertThat(newer.writes()).isEmpty();
-        assertWritten(newest, heartbeat(2));
-        assertThat(bench.account().inDoubt()).isEqualTo(1);
+        assertWritten(sink, heartbeat(1), heartbeat(2));
+        assertWritten(newest, heartbeat(3));
+        assertThat(bench.account().inDoubt()).isEqualTo(2);
     }
 
     @Test
@@ -192,7 +193,7 @@ class StreamWriterPhaseTest {
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
 
-        bench.writer.close(DropReason.CLOSED, REMOVED);
+        bench.writer.close(REMOVED);
 
         assertThat(sink.closeCause()).isSameAs(REMOVED);
         assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
@@ -203,7 +204,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldDropMessagesAsClosedWhenTheyComeAfterClose() {
-        bench.writer.close(DropReason.CLOSED, REMOVED);
+        bench.writer.close(REMOVED);
 
         bench.offer(heartbeat(1));
 
@@ -213,9 +214,9 @@ class StreamWriterPhaseTest {
     @Test
     void shouldChangeNothingWhenClosedAgain() {
         bench.attach(sink);
-        bench.writer.close(DropReason.CLOSED, REMOVED);
+        bench.writer.close(REMOVED);
 
-        bench.writer.close(DropReason.CLOSED, RESET);
+        bench.writer.close(RESET);
 
         assertThat(sink.closeCalls()).isEqualTo(1);
         assertThat(bench.events).containsExactly("attached", "detached: removed");
@@ -223,7 +224,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldCloseAStreamWhenItIsAttachedAfterClose() {
-        bench.writer.close(DropReason.CLOSED, REMOVED);
+        bench.writer.close(REMOVED);
 
         bench.attach(sink);
 
@@ -237,11 +238,12 @@ class StreamWriterPhaseTest {
         giveTheLaneToTheExecutor();
         bench.writer.attach(newer, new MessageEncoder(), true);
 
-        bench.writer.close(DropReason.CLOSED, REMOVED);
+        bench.writer.close(REMOVED);
         bench.fixture.executor.runAll();
 
         assertThat(newer.closeCause()).isSameAs(REMOVED);
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
+        assertThat(newer.writes()).isEmpty();
+        assertWritten(sink, heartbeat(1), heartbeat(2));
     }
 
     @Test
@@ -249,10 +251,10 @@ class StreamWriterPhaseTest {
         bench.attach(sink);
 
         bench.fixture.scheduler.advance(Duration.ofMillis(1498));
-        bench.writer.tick(true);
+        bench.tick();
         assertThat(bench.writer.isAttached()).isTrue();
         bench.rest();
-        bench.writer.tick(true);
+        bench.tick();
 
         assertThat(sink.closeCause()).hasMessage("no acknowledgement for 1500 ms");
         assertThat(bench.writer.isAttached()).isFalse();
@@ -264,7 +266,7 @@ class StreamWriterPhaseTest {
         bench.offer(heartbeat(1));
 
         bench.fixture.scheduler.advance(Duration.ofMillis(1500));
-        bench.writer.tick(true);
+        bench.tick();
 
         assertThat(sink.isWriting()).isFalse();
         assertThat(bench.writer.isAttached()).isFalse();
@@ -278,7 +280,7 @@ class StreamWriterPhaseTest {
         for (int i = 0; i < 20; i++) {
             bench.fixture.scheduler.advance(Duration.ofMillis(500));
             stream.acknowledged(new Acknowledgement(0, 0, 0));
-            bench.writer.tick(true);
+            bench.tick();
         }
 
         assertThat(bench.writer.isAttached()).isTrue();
@@ -290,7 +292,7 @@ class StreamWriterPhaseTest {
 
         for (int i = 0; i < 120; i++) {
             bench.fixture.scheduler.advance(Duration.ofMillis(500));
-            bench.writer.tick(true);
+            bench.tick();
         }
 
         assertThat(bench.writer.isAttached()).isTrue();
@@ -337,12 +339,12 @@ class StreamWriterPhaseTest {
 
         stream.finish();
         assertThat(sink.ends()).as("while a message is being written").isEqualTo(0);
-        sink.succeed();
+        bench.succeed(sink);
         assertThat(sink.ends()).isEqualTo(1);
         bench.rest();
         bench.offer(heartbeat(3));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
-        assertThat(stream.responseEnded()).isTrue();
+        stream.responseEnded(RESET);
         bench.attach(newer);
 
         assertWritten(sink, heartbeat(1));
@@ -361,7 +363,7 @@ class StreamWriterPhaseTest {
         stream.finish();
 
         bench.fixture.scheduler.advance(Duration.ofSeconds(10));
-        bench.writer.tick(true);
+        bench.tick();
 
         assertThat(sink.closeCause()).hasMessageStartingWith("no acknowledgement for ");
         assertThat(bench.events).hasSize(2).last().asString().startsWith("detached: no acknowledgement for ");
@@ -369,11 +371,11 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldNotTakeTheEndOfAResponseForItsOwnWhenTheStreamIsNotFinished() {
-        OutboundStream stream = bench.attach(sink);
+    void shouldLoseTheStreamWhenItsResponseEndsAndItIsNotFinished() {
+        bench.attach(sink).responseEnded(RESET);
 
-        assertThat(stream.responseEnded()).isFalse();
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(sink.closeCause()).isSameAs(RESET);
+        assertThat(bench.events).containsExactly("attached", "detached: connection reset");
     }
 
     @Test
@@ -385,8 +387,8 @@ class StreamWriterPhaseTest {
 
         pulled.writer.finish();
         assertThat(sink.ends()).as("while a message is being written").isZero();
-        sink.succeed();
-        pulled.writer.tick(true);
+        pulled.succeed(sink);
+        pulled.tick();
         pulled.attach(newer, false);
 
         assertThat(sink.ends()).isEqualTo(1);
@@ -404,7 +406,7 @@ class StreamWriterPhaseTest {
         pulled.offer(heartbeat(1));
 
         pulled.fixture.scheduler.advance(Duration.ofSeconds(3));
-        pulled.writer.tick(true);
+        pulled.tick();
 
         assertThat(pulled.writer.isUsable()).isFalse();
         assertThat(pulled.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));

@@ -26,7 +26,7 @@ class StreamWriterPullTest {
     private void tickFor(Duration time) {
         for (long ticks = time.dividedBy(TICK); ticks > 0; ticks--) {
             bench.fixture.scheduler.advance(TICK);
-            bench.writer.tick(true);
+            bench.tick();
         }
     }
 
@@ -103,7 +103,7 @@ class StreamWriterPullTest {
         for (int i = 2; i <= 10; i++) {
             tickFor(READ_TIMEOUT.minus(TICK));
             bench.offer(heartbeat(i));
-            sink.succeed();
+            bench.succeed(sink);
         }
 
         assertThat(sink.closeCause()).isNull();

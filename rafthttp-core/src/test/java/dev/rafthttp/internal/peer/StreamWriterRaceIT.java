@@ -2,17 +2,15 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.DropReason;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
@@ -60,6 +58,7 @@ class StreamWriterRaceIT {
                     () -> writer.attach(one, new MessageEncoder(), true),
                     () -> writer.attach(two, new MessageEncoder(), true));
             writer.offer(message, message.getSerializedSize(), MessageClass.URGENT);
+            writer.flush();
 
             ScriptedSink kept = one.closeCause() == null ? one : two;
             ScriptedSink replaced = kept == one ? two : one;
@@ -76,7 +75,7 @@ class StreamWriterRaceIT {
             ScriptedSink sink = new ScriptedSink();
             atOnce(
                     () -> writer.attach(sink, new MessageEncoder(), true),
-                    () -> writer.close(DropReason.CLOSED, new PeerUnreachableException("removed")));
+                    () -> writer.close(new PeerUnreachableException("removed")));
 
             assertThat(sink.closeCause()).as("round %d", i).hasMessage("removed");
             assertThat(writer.isUsable()).as("round %d", i).isFalse();
@@ -109,9 +108,8 @@ class StreamWriterRaceIT {
                 StreamType.MESSAGE,
                 true,
                 new SendQueue(4096, 64 << 20, true),
-                TransportConfig.builder(new MemberId(1), new ClusterId(1)).build(),
-                scheduler,
-                WriteScheduler.ofProcessors(Runnable::run, scheduler.nanoTime()),
+                PeerFixture.environment(scheduler, Runnable::run),
+                new Mailbox(Runnable::run),
                 new RecordingStats(new RecordingCallback(), TransportListener.NONE, scheduler, Runnable::run) {
                     @Override
                     public void failed(StreamType type, Throwable cause) {

@@ -11,6 +11,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameDecoder;
@@ -21,16 +22,16 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -66,13 +67,13 @@ class StreamWriterStressIT {
     private final SystemScheduler scheduler = new SystemScheduler("stress-scheduler");
     private final Ledger stats = new Ledger(scheduler);
     private final SendQueue queue = new SendQueue(4096, 64 << 20, true);
+    private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
     private final StreamWriter writer = new StreamWriter(
             StreamType.MESSAGE,
             true,
             queue,
-            TransportConfig.builder(new MemberId(1), new ClusterId(1)).build(),
-            scheduler,
-            WriteScheduler.ofProcessors(threads, scheduler.nanoTime()),
+            environment,
+            new Mailbox(environment.writeScheduler()::executeUrgent),
             stats);
 
     @AfterEach
@@ -112,7 +113,7 @@ class StreamWriterStressIT {
 
         attach(new RandomSink(seeds.split(), 0));
         await().atMost(PATIENCE).until(() -> queue.messages() == 0);
-        writer.close(DropReason.CLOSED, new PeerUnreachableException("the test is over"));
+        writer.close(new PeerUnreachableException("the test is over"));
         await().atMost(PATIENCE).until(() -> !writer.isUsable() && isSettled());
 
         stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_A_SENDER);
@@ -170,6 +171,7 @@ class StreamWriterStressIT {
             stats.settle(built, Fate.REJECTED);
             Thread.yield();
         }
+        writer.flush();
     }
 
     private void disturb(SplittableRandom random) {
@@ -186,7 +188,7 @@ class StreamWriterStressIT {
                     stream.close(new IOException("connection reset"));
                 }
             }
-            default -> writer.tick(true);
+            default -> writer.tick(scheduler.nanoTime(), true);
         }
         pause(random);
     }
@@ -232,8 +234,7 @@ class StreamWriterStressIT {
                     new MemberId(2),
                     List::of,
                     Dialect.PUSH,
-                    TransportListener.NONE,
-                    StreamCoupler.NONE,
+                    new Listeners(List.of(), scheduler),
                     new RaftReports(new RecordingCallback(), Runnable::run, scheduler),
                     scheduler);
             for (int[] last : lastWritten) {
@@ -348,15 +349,16 @@ class StreamWriterStressIT {
 
         private void succeed() {
             WriteCompletion completion;
-            ByteBuffer bytes;
             synchronized (this) {
+                // Under the lock, because a receiver takes nothing from a stream that has been closed.
+                if (piece != null) {
+                    decoder.decode(piece, this);
+                }
                 completion = underWay;
-                bytes = piece;
                 underWay = null;
                 piece = null;
             }
-            if (completion != null && bytes != null) {
-                decoder.decode(bytes, this);
+            if (completion != null) {
                 OutboundStream self = stream;
                 if (self != null) {
                     self.acknowledged(new Acknowledgement(delivered, 0, 0));

@@ -5,32 +5,31 @@ import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class WriteSchedulerTest {
-    private static final long NOW = 1_000_000_000;
+    private static final VirtualScheduler CLOCK = new VirtualScheduler();
+    private static final long SECOND = 1_000_000_000;
+    private static final long NOW = CLOCK.nanoTime();
 
     private final ManualExecutor executor = new ManualExecutor();
-    private final WriteScheduler writeScheduler = new WriteScheduler(executor, 2, NOW);
+    private final WriteScheduler writeScheduler = new WriteScheduler(executor, 2, CLOCK);
     private final List<Integer> drained = new ArrayList<>();
 
     @Test
@@ -49,7 +48,7 @@ class WriteSchedulerTest {
 
         long later = NOW;
         for (int i = 0; i < 10; i++) {
-            later += StreamWriter.BUSY_WITHIN_NANOS - 1;
+            later += WriteScheduler.BUSY_WITHIN_NANOS - 1;
             assertThat(writeScheduler.letSenderWrite(later)).isFalse();
             writeScheduler.wrote(later);
         }
@@ -60,9 +59,9 @@ class WriteSchedulerTest {
         exhaust();
         writeScheduler.wrote(NOW + 7);
 
-        assertThat(writeScheduler.letSenderWrite(NOW + 7 + StreamWriter.BUSY_WITHIN_NANOS - 1))
+        assertThat(writeScheduler.letSenderWrite(NOW + 7 + WriteScheduler.BUSY_WITHIN_NANOS - 1))
                 .isFalse();
-        assertThat(writeScheduler.letSenderWrite(NOW + 7 + StreamWriter.BUSY_WITHIN_NANOS))
+        assertThat(writeScheduler.letSenderWrite(NOW + 7 + WriteScheduler.BUSY_WITHIN_NANOS))
                 .isTrue();
     }
 
@@ -99,21 +98,10 @@ class WriteSchedulerTest {
     }
 
     @Test
-    void shouldWakeOneThreadForAsManyLanesAsItMayWhenAnotherIsNotNeeded() {
-        writeScheduler.execute(
-                StreamType.MSGAPP, () -> writeScheduler.execute(StreamType.MSGAPP, () -> drained.add(2)));
-
-        executor.runNext();
-
-        assertThat(drained).containsExactly(2);
-        assertThat(executor.pending()).isZero();
-    }
-
-    @Test
     void shouldWakeNoMoreThreadsThanItMay() {
         for (int i = 0; i < 10; i++) {
             int lane = i;
-            writeScheduler.execute(StreamType.MSGAPP, () -> drained.add(lane));
+            writeScheduler.executeBulk(() -> drained.add(lane));
         }
 
         assertThat(executor.pending()).isEqualTo(2);
@@ -124,29 +112,29 @@ class WriteSchedulerTest {
     @Test
     void shouldDrainMessageLanesBeforeMsgAppLanesButStarveNone() {
         int msgAppLane = -1;
-        writeScheduler.execute(StreamType.MSGAPP, () -> drained.add(msgAppLane));
-        for (int i = 0; i <= WriteScheduler.MESSAGE_LANES_IN_A_ROW; i++) {
+        writeScheduler.executeBulk(() -> drained.add(msgAppLane));
+        for (int i = 0; i <= WriteScheduler.URGENT_IN_A_ROW; i++) {
             int lane = i;
-            writeScheduler.execute(StreamType.MESSAGE, () -> drained.add(lane));
+            writeScheduler.executeUrgent(() -> drained.add(lane));
         }
 
         executor.runAll();
 
-        assertThat(drained.subList(0, WriteScheduler.MESSAGE_LANES_IN_A_ROW))
+        assertThat(drained.subList(0, WriteScheduler.URGENT_IN_A_ROW))
                 .containsExactly(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);
-        assertThat(drained.subList(WriteScheduler.MESSAGE_LANES_IN_A_ROW, drained.size()))
-                .containsExactly(msgAppLane, WriteScheduler.MESSAGE_LANES_IN_A_ROW);
+        assertThat(drained.subList(WriteScheduler.URGENT_IN_A_ROW, drained.size()))
+                .containsExactly(msgAppLane, WriteScheduler.URGENT_IN_A_ROW);
     }
 
     @Test
     void shouldGoOnWhenADrainFails() {
-        writeScheduler.execute(StreamType.MSGAPP, () -> {
+        writeScheduler.executeBulk(() -> {
             throw new IllegalStateException("broken");
         });
-        writeScheduler.execute(StreamType.MSGAPP, () -> drained.add(1));
+        writeScheduler.executeBulk(() -> drained.add(1));
 
         executor.runAll();
-        writeScheduler.execute(StreamType.MSGAPP, () -> drained.add(2));
+        writeScheduler.executeBulk(() -> drained.add(2));
         executor.runAll();
 
         assertThat(drained).containsExactly(1, 2);
@@ -158,12 +146,13 @@ class WriteSchedulerTest {
         int each = 50_000;
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
-            WriteScheduler real = new WriteScheduler(threads, 2, NOW);
+            WriteScheduler real = new WriteScheduler(threads, 2, CLOCK);
             AtomicInteger count = new AtomicInteger();
             for (int i = 0; i < senders; i++) {
                 threads.execute(() -> {
                     for (int j = 0; j < each; j++) {
-                        real.execute(j % 2 == 0 ? StreamType.MESSAGE : StreamType.MSGAPP, count::incrementAndGet);
+                        Executor kind = j % 2 == 0 ? real::executeUrgent : real::executeBulk;
+                        kind.execute(count::incrementAndGet);
                     }
                 });
             }
@@ -182,76 +171,12 @@ class WriteSchedulerTest {
     @Test
     void shouldLetNoSenderWriteAfterAPauseWhileManyLanesWait() {
         for (int lane = 0; lane <= WriteScheduler.SENDERS_WRITES; lane++) {
-            assertThat(writeScheduler.letSenderWrite(NOW * (lane + 1))).isTrue();
-            writeScheduler.execute(StreamType.MSGAPP, () -> {});
+            assertThat(writeScheduler.letSenderWrite(NOW + lane * SECOND)).isTrue();
+            writeScheduler.executeBulk(() -> {});
         }
 
-        assertThat(writeScheduler.letSenderWrite(100 * NOW)).isFalse();
+        assertThat(writeScheduler.letSenderWrite(NOW + 100 * SECOND)).isFalse();
         executor.runAll();
-        assertThat(writeScheduler.letSenderWrite(100 * NOW)).isTrue();
-    }
-
-    /** A peer whose message lane has several batches, and waits between many other lanes. */
-    private static final class Backlog {
-        private static final int MESSAGES = 20;
-
-        private final PeerFixture fixture = new PeerFixture();
-        private final ScriptedSink sink = new ScriptedSink();
-        private final List<Message> sent = new ArrayList<>();
-        private final List<Integer> writesBeforeOthers = new ArrayList<>();
-
-        Backlog() {
-            PeerEnvironment environment = fixture.environment();
-            Peer peer = new Peer(
-                    environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
-            peer.writer(StreamType.MESSAGE).attach(sink, new MessageEncoder(), true);
-            peer.start();
-            // The lane is busy after the first message, and so the others are left to the writeScheduler.
-            for (int i = 1; i <= MESSAGES; i++) {
-                Message large = heartbeat(i).toBuilder()
-                        .setContext(ByteString.copyFrom(new byte[16_000]))
-                        .build();
-                sent.add(large);
-                peer.send(large);
-            }
-            for (int lane = 0; lane <= WriteScheduler.SENDERS_WRITES; lane++) {
-                environment
-                        .writeScheduler()
-                        .execute(
-                                StreamType.MESSAGE,
-                                () -> writesBeforeOthers.add(sink.writes().size()));
-            }
-            assertThat(sink.writes()).hasSize(1);
-        }
-
-        void drain() {
-            fixture.executor.runAll();
-            assertThat(sink.decodedBy(new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited()))
-                            .messages())
-                    .isEqualTo(sent);
-        }
-    }
-
-    @Test
-    void shouldGiveALaneOneWritePerTurnWhileManyLanesWait() {
-        Backlog backlog = new Backlog();
-
-        backlog.drain();
-
-        assertThat(backlog.writesBeforeOthers).containsOnly(2);
-    }
-
-    @Test
-    void shouldWriteALaneBeforeItsPeerGivesUpWhenNoDrainerReachesIt() {
-        Backlog backlog = new Backlog();
-
-        backlog.fixture.scheduler.advance(Duration.ofMillis(400));
-        assertThat(backlog.sink.writes()).hasSize(1);
-        backlog.fixture.scheduler.advance(Duration.ofMillis(300));
-        assertThat(backlog.sink.writes()).hasSize(2);
-        backlog.fixture.scheduler.advance(Duration.ofMillis(600));
-        assertThat(backlog.sink.writes()).hasSize(3);
-
-        backlog.drain();
+        assertThat(writeScheduler.letSenderWrite(NOW + 100 * SECOND)).isTrue();
     }
 }

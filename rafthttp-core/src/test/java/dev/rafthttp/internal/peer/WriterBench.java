@@ -15,6 +15,7 @@ import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import java.time.Duration;
@@ -65,9 +66,8 @@ public final class WriterBench {
                 StreamType.MESSAGE,
                 dialled,
                 queue,
-                environment.config(),
-                environment.scheduler(),
-                environment.writeScheduler(),
+                environment,
+                new Mailbox(environment.writeScheduler()::executeUrgent),
                 stats);
     }
 
@@ -96,7 +96,19 @@ public final class WriterBench {
             case MsgApp, MsgProp -> MessageClass.BULK;
             default -> MessageClass.URGENT;
         };
-        return writer.offer(message, message.getSerializedSize(), messageClass);
+        boolean isQueued = writer.offer(message, message.getSerializedSize(), messageClass);
+        writer.flush();
+        return isQueued;
+    }
+
+    public void tick() {
+        writer.tick(fixture.scheduler.nanoTime(), true);
+    }
+
+    /** Completes the write under way, and runs what continues on the executor. */
+    public void succeed(ScriptedSink sink) {
+        sink.succeed();
+        fixture.executor.runAll();
     }
 
     /** Offers a message to a lane that rested before and rests afterwards, so that the sender writes it. */

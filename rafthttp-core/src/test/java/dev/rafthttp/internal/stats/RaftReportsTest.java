@@ -16,15 +16,7 @@ class RaftReportsTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
-    private boolean hasNoThread;
-    private final RaftReports reports = new RaftReports(fixture.raft, this::execute, fixture.scheduler);
-
-    private void execute(Runnable task) {
-        if (hasNoThread) {
-            throw new OutOfMemoryError("unable to create native thread");
-        }
-        tasks.add(task);
-    }
+    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler);
 
     @Test
     void shouldTakeOneThreadAndKeepTheOrderWhenAllPeersFailTogether() {
@@ -45,18 +37,6 @@ class RaftReportsTest {
         reports.unreachable(B);
         tasks.remove(0).run();
 
-        assertThat(fixture.raft.unreachable()).containsExactly(A, B);
-    }
-
-    @Test
-    void shouldReportWithTheNextWhenThereWasNoThread() {
-        hasNoThread = true;
-        reports.unreachable(A);
-        hasNoThread = false;
-
-        reports.unreachable(B);
-
-        tasks.remove(0).run();
         assertThat(fixture.raft.unreachable()).containsExactly(A, B);
     }
 

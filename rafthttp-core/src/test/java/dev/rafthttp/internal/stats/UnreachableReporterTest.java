@@ -14,7 +14,7 @@ class UnreachableReporterTest {
     private final UnreachableReporter outage = new UnreachableReporter(
             fixture.scheduler,
             PEER,
-            fixture.metrics,
+            fixture.metrics::unreachable,
             new RaftReports(fixture.raft, fixture.executor, fixture.scheduler));
 
     @Test

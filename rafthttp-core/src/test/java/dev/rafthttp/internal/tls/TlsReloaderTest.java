@@ -92,18 +92,6 @@ class TlsReloaderTest {
     }
 
     @Test
-    void shouldGoOnLookingWhenTheHeapWasFull() {
-        scheduler.setHeapFull(true);
-        pass();
-        scheduler.setHeapFull(false);
-        ca.mutual(folder, "member", "127.0.0.1");
-
-        pass();
-
-        assertThat(contexts).hasSize(2);
-    }
-
-    @Test
     void shouldGiveANewContextWhenALinkPointsElsewhere() throws Exception {
         // As Kubernetes mounts a secret: FILE -> ..data/FILE, and ..data, a link to a folder, is replaced.
         Path mounted = Files.createDirectory(folder.resolve("mounted"));

@@ -62,28 +62,6 @@ class SystemSchedulerTest {
     }
 
     @Test
-    void shouldRepeatATaskWhenItThrowsAndThereIsNoMemoryToLogThat() throws InterruptedException {
-        CountDownLatch runs = new CountDownLatch(3);
-
-        scheduler.repeat(
-                () -> {
-                    runs.countDown();
-                    throw new UnloggableException();
-                },
-                0,
-                1_000_000);
-
-        assertThat(runs.await(20, TimeUnit.SECONDS)).isTrue();
-    }
-
-    private static final class UnloggableException extends RuntimeException {
-        @Override
-        public String getMessage() {
-            throw new OutOfMemoryError("no room for a message");
-        }
-    }
-
-    @Test
     void shouldNotRunATaskWhenItIsCancelled() throws InterruptedException {
         Queue<String> ran = new ConcurrentLinkedQueue<>();
         CountDownLatch cancelled = new CountDownLatch(1);

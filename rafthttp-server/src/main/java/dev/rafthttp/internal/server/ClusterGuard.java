@@ -21,14 +21,14 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
+import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import jakarta.servlet.AsyncContext;
@@ -64,7 +64,7 @@ final class ClusterGuard {
     private final RaftCallback callback;
     private final PeerRegistry registry;
     private final MessageRules rules;
-    private final TransportListener metrics;
+    private final Listeners listeners;
 
     /** Decides which members the certificates of dialling peers may speak for. */
     private final MemberBinding binding;
@@ -80,7 +80,7 @@ final class ClusterGuard {
         this.callback = environment.callback();
         this.registry = registry;
         this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
-        this.metrics = environment.metrics();
+        this.listeners = environment.listeners();
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
@@ -381,7 +381,7 @@ final class ClusterGuard {
     void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         if (Failures.isByError(refused)) {
-            metrics.exchangeFailed();
+            listeners.exchangeFailed();
         }
         Refusal refusal = refused.refusal();
         LogLimiter limiter = logs.get(refusal);

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.spi.TransportListener;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -19,13 +19,13 @@ final class ErrorGuard extends HttpServlet {
 
     private final transient HttpServlet servlet;
     private final transient LogLimiter log;
-    private final transient TransportListener metrics;
+    private final transient Listeners listeners;
 
     /** @param log shared by all servlets of a member */
-    ErrorGuard(HttpServlet servlet, LogLimiter log, TransportListener metrics) {
+    ErrorGuard(HttpServlet servlet, LogLimiter log, Listeners listeners) {
         this.servlet = servlet;
         this.log = log;
-        this.metrics = metrics;
+        this.listeners = listeners;
     }
 
     @Override
@@ -34,7 +34,7 @@ final class ErrorGuard extends HttpServlet {
         try {
             servlet.service(request, response);
         } catch (Error e) {
-            metrics.exchangeFailed();
+            listeners.exchangeFailed();
             try {
                 end(request, response);
             } finally {

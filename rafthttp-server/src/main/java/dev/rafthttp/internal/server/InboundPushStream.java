@@ -4,6 +4,7 @@ import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
@@ -16,6 +17,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +36,7 @@ final class InboundPushStream implements ContentReader.Sink {
     private final StreamConnection connection;
     private final Peer peer;
     private final StreamReceiver receiver;
-    private final StreamTicker ticker;
+
     private final AckWriter acks;
     private final ContentReader reader;
 
@@ -47,24 +50,20 @@ final class InboundPushStream implements ContentReader.Sink {
             Peer peer,
             StreamReceiver receiver,
             boolean hasFullAcks,
-            StreamTicker ticker,
             PeerEnvironment environment) {
         this.exchange = exchange;
         this.request = request;
         this.connection = connection;
         this.peer = peer;
         this.receiver = receiver;
-        this.ticker = ticker;
+
         Response response = request.getServletContextResponse().getWrapped();
-        this.acks = new AckWriter(
-                (bytes, ended) -> response.write(false, bytes, ended),
-                receiver,
-                peer.id(),
+        // Beneath the servlet's own output, which would hand over to another thread.
+        this.acks = receiver.acknowledgeTo(
+                (bytes, ended) -> response.write(
+                        false, bytes, Callback.from(InvocationType.NON_BLOCKING, ended::succeeded, ended::failed)),
                 hasFullAcks,
-                environment.config(),
-                environment.scheduler(),
-                ticker.periodNanos(),
-                receiver::close);
+                environment.config());
         this.reader = new ContentReader(request, environment.executor(), this);
         connection.readBy(reader);
     }
@@ -73,8 +72,7 @@ final class InboundPushStream implements ContentReader.Sink {
      * Accepts the stream: asks for the body, and flushes the response's headers. Any thread; does not block.
      */
     void open() {
-        // First, because the reader may reach the stream's end before this method returns.
-        ticker.add(this);
+
         // WIRE: the sender waits for 100 before it sends a byte, and for 200 before it takes the stream as accepted.
         reader.start();
         // If this fails, the reader fails for the same reason, and ends the request.
@@ -85,22 +83,9 @@ final class InboundPushStream implements ContentReader.Sink {
         });
     }
 
-    /** Called at intervals, on the scheduler's thread. */
-    void tick() {
-        acks.tick();
-    }
-
     @Override
     public boolean bytes(ByteBuffer arrived) {
-        if (!opened) {
-            return false;
-        }
-        long heartbeats = receiver.linkHeartbeats();
-        boolean goesOn = receiver.receive(arrived);
-        if (receiver.linkHeartbeats() != heartbeats) {
-            acks.tick();
-        }
-        return goesOn;
+        return opened && receiver.receive(arrived);
     }
 
     @Override
@@ -137,7 +122,7 @@ final class InboundPushStream implements ContentReader.Sink {
 
     private void over(Throwable cause) {
         receiver.close(cause);
-        ticker.remove(this);
+
         connection.complete(() -> acks.finish(() -> Exchanges.complete(exchange)));
     }
 

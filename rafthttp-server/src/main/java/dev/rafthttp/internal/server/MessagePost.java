@@ -16,7 +16,6 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.Handover;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -143,7 +142,7 @@ final class MessagePost implements ContentReader.Sink {
             rest.end();
         } else if (body.size() > ContentReader.TURN_BYTES) {
             // This may be the selector's thread, and to decode a megabyte of small entries takes tens of milliseconds.
-            Handover.give(this::take, environment.executor());
+            environment.executor().execute(this::take);
         } else {
             take();
         }

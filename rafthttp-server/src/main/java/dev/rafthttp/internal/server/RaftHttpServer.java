@@ -6,7 +6,6 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
-import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.CloseDeadline;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.Executor;
@@ -28,7 +26,6 @@ import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,7 +57,7 @@ public final class RaftHttpServer implements AutoCloseable {
 
     private final TransportConfig config;
     private final RaftServlets servlets;
-    private final QueuedThreadPool threads;
+    private final TransportRuntime runtime;
     private final Clock clock;
     private final List<InetSocketAddress> addresses;
 
@@ -77,33 +74,15 @@ public final class RaftHttpServer implements AutoCloseable {
      * @param addresses where to listen; port 0 takes a free one
      */
     public RaftHttpServer(TransportRuntime runtime, RaftServlets servlets, List<InetSocketAddress> addresses) {
-        this(
-                runtime.environment().config(),
-                servlets,
-                runtime.threads(),
-                runtime.environment().scheduler(),
-                runtime.tls(),
-                addresses);
-    }
-
-    /**
-     * @param threads shared, and neither started nor stopped here
-     * @param tls at all addresses; empty: at none
-     * @param addresses where to listen; port 0 takes a free one
-     */
-    RaftHttpServer(
-            TransportConfig config,
-            RaftServlets servlets,
-            QueuedThreadPool threads,
-            Clock clock,
-            Optional<TlsReloader> tls,
-            List<InetSocketAddress> addresses) {
-        this.config = config;
+        this.runtime = runtime;
+        this.config = runtime.environment().config();
         this.servlets = servlets;
-        this.threads = threads;
-        this.clock = clock;
+        this.clock = runtime.environment().scheduler();
         this.addresses = List.copyOf(addresses);
-        this.connectors = new PeerConnectors(http(), idleTimeout(config), config.access(), tls, clock::nanoTime);
+        this.connectors = config.tlsContext()
+                .map(given -> new PeerConnectors(http(), idleTimeout(config), config.access(), given, clock::nanoTime))
+                .orElseGet(() -> new PeerConnectors(
+                        http(), idleTimeout(config), config.access(), runtime.tls(), clock::nanoTime));
         this.responses = new InFlightPosts(handler());
     }
 
@@ -116,7 +95,7 @@ public final class RaftHttpServer implements AutoCloseable {
         if (addresses.isEmpty()) {
             return;
         }
-        Server server = new Server(threads);
+        Server server = new Server(runtime.threads(), runtime.newJettyScheduler(), null);
         server.setHandler(connectors.before(this::mayBeMember, responses));
         server.setErrorHandler(ERRORS);
         List<URI> taken = new ArrayList<>();
@@ -255,7 +234,7 @@ public final class RaftHttpServer implements AutoCloseable {
         connectors.close();
         for (Connector connector : server.getConnectors()) {
             // Stopping a server that never started does not close the connectors that were opened for it.
-            ((ServerConnector) connector).close();
+            PeerConnectors.release((ServerConnector) connector);
         }
     }
 

@@ -4,10 +4,10 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.spi.TransportListener;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -28,7 +28,7 @@ public final class RaftServlets {
     private final HttpServlet snapshots;
     private final MemberEndpoints responses;
     private final LogLimiter errors;
-    private final TransportListener metrics;
+    private final Listeners listeners;
 
     /** Makes servlets that take no snapshots with data, {@link SnapshotReceiver#NONE}. */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
@@ -52,7 +52,7 @@ public final class RaftServlets {
         this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
         this.responses = new MemberEndpoints(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
-        this.metrics = environment.metrics();
+        this.listeners = environment.listeners();
     }
 
     /**
@@ -78,7 +78,7 @@ public final class RaftServlets {
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {
-        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors, metrics));
+        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors, listeners));
         holder.setAsyncSupported(true);
         context.addServlet(holder, path);
     }

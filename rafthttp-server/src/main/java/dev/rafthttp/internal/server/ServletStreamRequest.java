@@ -8,9 +8,9 @@ import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.RefusalResponse;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -30,7 +30,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     private final PeerEnvironment environment;
     private final ClusterGuard guard;
-    private final StreamTicker ticker;
+
     private final Peer peer;
     private final StreamType type;
     private final Direction direction;
@@ -44,14 +44,13 @@ final class ServletStreamRequest implements StreamRequest {
     ServletStreamRequest(
             PeerEnvironment environment,
             ClusterGuard guard,
-            StreamTicker ticker,
             Peer peer,
             StreamType type,
             Direction direction,
             HttpServletRequest request) {
         this.environment = environment;
         this.guard = guard;
-        this.ticker = ticker;
+
         this.peer = peer;
         this.type = type;
         this.direction = direction;
@@ -99,7 +98,7 @@ final class ServletStreamRequest implements StreamRequest {
                 response().setHeader(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
             }
             guard.closeWhenUntrusted(peer, connection, over, receiver::close);
-            new InboundPushStream(exchange, core, stream, peer, receiver, hasFullAcks, ticker, environment).open();
+            new InboundPushStream(exchange, core, stream, peer, receiver, hasFullAcks, environment).open();
         } catch (Error e) {
             // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
             receiver.close(e);

@@ -1,13 +1,14 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -15,19 +16,22 @@ import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * {@code /raft/stream} and below: accepts or refuses the streams that peers open, in either dialect; etcd's
  * {@code streamHandler}.
  */
 final class StreamServlet extends HttpServlet {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StreamServlet.class);
     /** WIRE: as in etcd, the part before the last slash names the stream, the part after it the member that asks. */
     private static final Pattern PULL_PATH =
             Pattern.compile("(" + Protocol.PULL_MSGAPP_PATH + "|" + Protocol.PULL_MESSAGE_PATH + ")/([^/]*)");
 
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
-    private final transient StreamTicker ticker;
 
     /** What a request asks for: which stream, and the ID of the sender, which each dialect puts in another place. */
     private record StreamSpec(
@@ -36,9 +40,6 @@ final class StreamServlet extends HttpServlet {
     StreamServlet(PeerEnvironment environment, ClusterGuard guard) {
         this.environment = environment;
         this.guard = guard;
-        // A busy stream is acknowledged at each tick. The rest of the interval is for a tick that comes late.
-        this.ticker = new StreamTicker(
-                environment.scheduler(), environment.config().ackInterval().toNanos() / 5 * 4);
     }
 
     @Override
@@ -57,12 +58,22 @@ final class StreamServlet extends HttpServlet {
             ClusterGuard.checkDialect(peer, spec.direction);
             ClusterGuard.checkNotEncoded(request);
             guard.checkNotContested(peer, spec.type, spec.direction, request);
-            environment.coupler().versionAnnounced(peer.id(), version);
+            peer.versionAnnounced(version);
             ServletStreamRequest opening =
-                    new ServletStreamRequest(environment, guard, ticker, peer, spec.type, spec.direction, request);
-            environment.coupler().requested(peer.id(), spec.type, spec.direction, opening);
+                    new ServletStreamRequest(environment, guard, peer, spec.type, spec.direction, request);
+            couple(peer, spec, opening);
         } catch (RefusedException e) {
             new RefusedBody(environment, guard).refuseStream(request, e);
+        }
+    }
+
+    private void couple(Peer peer, StreamSpec spec, ServletStreamRequest request) {
+        try {
+            environment.coupler().requested(peer.id(), spec.type, spec.direction, request);
+        } catch (RuntimeException | Error e) {
+            LOG.error(
+                    "the {} stream of peer {} is refused, because the coupler failed", spec.type.label(), peer.id(), e);
+            request.refuse(new PeerUnreachableException("the stream could not be coupled: " + e, e));
         }
     }
 

@@ -14,7 +14,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -133,7 +132,7 @@ class ClosingTest {
 
     @Test
     void shouldCloseWithinItsTimeAndReportEverySnapshotOnceWhenEveryThreadIsHeld() throws Exception {
-        JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
+        ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
                 .listen("127.0.0.1", 0)
                 .build();
         transport.addPeer(PEER, List.of(FreeUrls.next()));
@@ -231,7 +230,7 @@ class ClosingTest {
     @Test
     void shouldWriteTheResponsesOfPostsBeforeItClosesTheirConnections() throws Exception {
         FullRaft raft = new FullRaft();
-        JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(30)), raft)
+        ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(30)), raft)
                 .listen("127.0.0.1", 0)
                 .build();
         transport.start();
@@ -267,7 +266,7 @@ class ClosingTest {
     /** In a server of the user's, which outlives the transport. */
     @Test
     void shouldAnswer503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
-        JettyRaftTransport transport = JettyRaftTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
+        ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
                 .snapshotReceiver(SnapshotReceiver.NONE)
                 .build();
         Server server = new Server();

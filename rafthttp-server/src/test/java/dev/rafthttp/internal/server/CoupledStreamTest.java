@@ -15,9 +15,10 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +43,7 @@ class CoupledStreamTest {
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
 
     /** Keeps requests for the test to answer, and notes what it is told. */
-    private static final class Coupler implements StreamCoupler {
+    private static final class Coupler implements StreamCoupler, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
         private volatile @Nullable Error failure;
@@ -63,12 +64,17 @@ class CoupledStreamTest {
         }
 
         @Override
-        public void opened(MemberId peer, StreamType type, Direction direction) {
+        public PeerListener forPeer(MemberId id) {
+            return this;
+        }
+
+        @Override
+        public void streamOpened(StreamType type, Direction direction) {
             events.add("opened " + type.label() + " " + direction);
         }
 
         @Override
-        public void closed(MemberId peer, StreamType type, Direction direction, Throwable cause) {
+        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
             events.add("closed " + type.label() + " " + direction);
         }
 
@@ -169,7 +175,7 @@ class CoupledStreamTest {
             for (int i = 0; i < 3; i++) {
                 peer().closeStream(
                                 StreamType.MESSAGE,
-                                StreamCoupler.Direction.OUTBOUND,
+                                Direction.OUTBOUND,
                                 new PeerUnreachableException("the other half is gone"));
             }
 

@@ -17,7 +17,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -52,19 +51,19 @@ import org.junit.jupiter.api.io.TempDir;
 class MountedTest {
     private static final MemberId PEER = ReceivingMember.PEER;
 
-    private final LogLines log = LogLines.of(JettyRaftTransport.class);
+    private final LogLines log = LogLines.of(ListeningTransport.class);
     private final RecordingCallback raft = new RecordingCallback();
     private final TransportConfig.Builder config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe));
     private final Server jetty = new Server();
     private final HTTP2Client client = new HTTP2Client();
-    private JettyRaftTransport transport;
+    private ListeningTransport transport;
     private URI url;
 
     @TempDir
     private Path folder;
 
     private void mount(Dialect dialect, String peerUrl, ConnectionFactory... protocols) throws Exception {
-        transport = JettyRaftTransport.builder(config.build(), raft).build();
+        transport = ListeningTransport.builder(config.build(), raft).build();
         ServerConnector connector = new ServerConnector(jetty, protocols);
         connector.setHost("127.0.0.1");
         connector.setIdleTimeout(Duration.ofMinutes(5).toMillis());

@@ -16,7 +16,6 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.Doing;
@@ -231,7 +230,7 @@ public class PostFuzzTest {
                         (method, given) -> method.equals("nanoTime") ? (Object) 0L : (Scheduler.Cancellable) () -> {}),
                 Runnable::run,
                 new Random(1),
-                peer -> new PeerListener() {},
+                List.of(),
                 StreamCoupler.NONE,
                 MemoryBudget.unlimited());
     }

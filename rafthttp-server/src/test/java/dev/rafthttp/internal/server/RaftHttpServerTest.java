@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -18,13 +21,11 @@ import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,23 +36,24 @@ class RaftHttpServerTest {
             .closeTimeout(Duration.ofSeconds(2))
             .build();
 
-    private final QueuedThreadPool threads = new QueuedThreadPool();
-    private final VirtualScheduler scheduler = new VirtualScheduler();
+    private final TransportRuntime runtime = new TransportRuntime(
+            CONFIG, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+    private final QueuedThreadPool threads = (QueuedThreadPool) runtime.threads();
     private final ReceivingMember member = new ReceivingMember(builder -> builder.closeTimeout(Duration.ofSeconds(2)));
 
     @BeforeEach
     void start() {
-        LifeCycle.start(threads);
+        runtime.start();
     }
 
     @AfterEach
     void close() {
         member.close();
-        LifeCycle.stop(threads);
+        runtime.close();
     }
 
     private RaftHttpServer server(InetSocketAddress... addresses) {
-        return new RaftHttpServer(CONFIG, member.servlets(), threads, scheduler, Optional.empty(), List.of(addresses));
+        return new RaftHttpServer(runtime, member.servlets(), List.of(addresses));
     }
 
     private static InetSocketAddress free() {

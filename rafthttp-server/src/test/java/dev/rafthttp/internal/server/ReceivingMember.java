@@ -11,10 +11,10 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -37,7 +36,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
@@ -73,10 +71,9 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     volatile SnapshotReceiver snapshots = SnapshotReceiver.NONE;
 
     private final boolean acceptsUnknownTypes;
-    private final QueuedThreadPool threads = new QueuedThreadPool();
+    private final TransportRuntime runtime;
     private final UUID instance = UUID.randomUUID();
     private final Dialect dialect;
-    private final SystemScheduler scheduler = new SystemScheduler("test-scheduler");
     private final PeerEnvironment environment;
     private final RaftHttpServer server;
 
@@ -145,18 +142,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         TransportConfig config = configured
                 .apply(TransportConfig.builder(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
                 .build();
-        environment =
-                new PeerEnvironment(config, this, scheduler, threads, new Random(1), new Metrics(), coupler, received);
+        runtime = new TransportRuntime(config, this, List.of(new Metrics()), coupler, received);
+        environment = runtime.environment();
+        runtime.start();
         addPeer(peer);
-        threads.setDaemon(true);
-        LifeCycle.start(threads);
-        server = new RaftHttpServer(
-                config,
-                servlets(),
-                threads,
-                scheduler,
-                Optional.empty(),
-                List.of(new InetSocketAddress("127.0.0.1", 0)));
+        server = new RaftHttpServer(runtime, servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
         server.bind();
         server.start();
     }
@@ -193,7 +183,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     QueuedThreadPool threads() {
-        return threads;
+        return (QueuedThreadPool) runtime.threads();
     }
 
     /** Adds a peer to which nothing is sent. */
@@ -292,7 +282,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     public void close() {
         server.close();
         peers.values().forEach(Peer::close);
-        scheduler.close();
-        LifeCycle.stop(threads);
+        runtime.close();
     }
 }

@@ -13,7 +13,6 @@ import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.URI;
@@ -23,12 +22,12 @@ import org.junit.jupiter.api.Test;
 
 /** Without TLS, another client takes a lane of a member while that restarts. */
 class RestartedMemberTest {
-    private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
+    private static ListeningTransport started(MemberId id, RecordingCallback raft, int port) {
         TransportConfig config = TransportConfig.builder(id, new ClusterId(0xcafe))
                 .probeInterval(Duration.ofSeconds(1))
                 .streamTimeout(Duration.ofMinutes(5))
                 .build();
-        JettyRaftTransport transport = JettyRaftTransport.builder(config, raft)
+        ListeningTransport transport = ListeningTransport.builder(config, raft)
                 .listen("127.0.0.1", port)
                 .build();
         transport.start();
@@ -41,7 +40,7 @@ class RestartedMemberTest {
         RecordingCallback raft = new RecordingCallback();
         Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INSTANCE, "another client");
         byte[] alive = new Frames(StreamType.MESSAGE).linkHeartbeats(1);
-        try (JettyRaftTransport one = started(ReceivingMember.ID, raft, 0);
+        try (ListeningTransport one = started(ReceivingMember.ID, raft, 0);
                 ScriptedPeer other = new ScriptedPeer(one.urls().get(0))) {
             one.addPeer(ReceivingMember.PEER, List.of(url));
             other.send(stream.bytes());
@@ -49,7 +48,7 @@ class RestartedMemberTest {
             other.sendChunk(alive);
             assertThat(other.readAck()).isZero();
 
-            try (JettyRaftTransport two = started(ReceivingMember.PEER, new RecordingCallback(), url.getPort())) {
+            try (ListeningTransport two = started(ReceivingMember.PEER, new RecordingCallback(), url.getPort())) {
                 two.addPeer(ReceivingMember.ID, one.urls());
 
                 await().until(() -> isRefused(other, alive));

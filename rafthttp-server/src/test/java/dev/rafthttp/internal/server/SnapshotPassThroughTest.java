@@ -13,7 +13,6 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +32,7 @@ class SnapshotPassThroughTest {
 
     private final ReceivingMember frontend = new ReceivingMember();
     private final ReceivingMember target = new ReceivingMember();
-    private final JettyRaftTransport proxy = JettyRaftTransport.builder(
+    private final ListeningTransport proxy = ListeningTransport.builder(
                     TransportConfig.builder(ReceivingMember.PEER, new ClusterId(0xcafe))
                             .dialTimeout(Duration.ofSeconds(30))
                             .build(),

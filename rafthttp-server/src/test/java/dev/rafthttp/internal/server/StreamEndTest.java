@@ -269,7 +269,7 @@ class StreamEndTest {
         member.peers.get(ReceivingMember.PEER).close();
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).bytes());
-            assertThat(peer.isCut()).isTrue();
+            assertThat(peer.readHead().status()).isEqualTo(404);
         }
     }
 }

@@ -6,12 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.ManualRepeats;
+import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import java.io.BufferedReader;
@@ -23,12 +27,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import javax.net.ssl.SSLSocket;
-import org.eclipse.jetty.util.component.LifeCycle;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,8 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which certificate dialling peers get after the files of peer TLS have changed. */
 class TlsReloadTest {
-    private final VirtualScheduler scheduler = new VirtualScheduler();
-    private final QueuedThreadPool threads = new QueuedThreadPool();
+    private final ManualRepeats repeats = new ManualRepeats();
     private final ReceivingMember member = new ReceivingMember();
     private final TestCa ca = new TestCa("ca");
     private final TestCa other = new TestCa("other");
@@ -50,6 +49,7 @@ class TlsReloadTest {
     private PeerTls files;
     private PeerTls peer;
     private PeerTls stranger;
+    private TransportRuntime runtime;
     private RaftHttpServer server;
 
     @BeforeEach
@@ -57,16 +57,12 @@ class TlsReloadTest {
         files = ca.mutual(folder, "member", "127.0.0.1");
         peer = ca.mutual(folder, "peer", "127.0.0.1");
         stranger = other.mutual(folder, "unauthenticated client", "127.0.0.1");
-        LifeCycle.start(threads);
-        TlsReloader reloader = new TlsReloader(files, scheduler, Runnable::run);
-        server = new RaftHttpServer(
-                TransportConfig.builder(new MemberId(1), new ClusterId(0xcafe)).build(),
-                member.servlets(),
-                threads,
-                scheduler,
-                Optional.of(reloader),
-                List.of(new InetSocketAddress("127.0.0.1", 0)));
-        reloader.start();
+        TransportConfig config = repeats.build(
+                TransportConfig.builder(new MemberId(1), new ClusterId(0xcafe)).tls(files));
+        runtime = new TransportRuntime(
+                config, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+        server = new RaftHttpServer(runtime, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+        runtime.start();
         server.bind();
         server.start();
     }
@@ -75,7 +71,8 @@ class TlsReloadTest {
     void close() {
         server.close();
         member.close();
-        LifeCycle.stop(threads);
+        runtime.close();
+        repeats.close();
         reloads.close();
         handshakes.close();
     }
@@ -129,7 +126,7 @@ class TlsReloadTest {
     }
 
     private void pass() {
-        scheduler.advance(Duration.ofSeconds(10));
+        repeats.run();
     }
 
     @Test

@@ -16,7 +16,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -49,7 +48,7 @@ class TrustChangesTest {
     private final TestCa ca = new TestCa("ca");
     private final RecordingCallback raft = new RecordingCallback();
     private final CountDownLatch snapshotBegun = new CountDownLatch(1);
-    private JettyRaftTransport transport;
+    private ListeningTransport transport;
     private PeerTls old;
 
     @TempDir
@@ -68,7 +67,7 @@ class TrustChangesTest {
                 .tls(ca.mutual(folder, "one", "127.0.0.1"))
                 .streamTimeout(Duration.ofMinutes(1))
                 .build();
-        transport = JettyRaftTransport.builder(config, raft)
+        transport = ListeningTransport.builder(config, raft)
                 .listen("127.0.0.1", 0)
                 .snapshotReceiver((message, data) -> {
                     snapshotBegun.countDown();

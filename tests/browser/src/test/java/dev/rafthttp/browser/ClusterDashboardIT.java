@@ -10,8 +10,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.dashboard.ClusterDashboard;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
@@ -29,23 +29,23 @@ class ClusterDashboardIT {
 
     private final Map<MemberId, URI> urls = new TreeMap<>(
             Map.of(new MemberId(1), FreeUrls.next(), new MemberId(2), FreeUrls.next(), KILLED, FreeUrls.next()));
-    private final Map<MemberId, JettyRaftTransport> members = new HashMap<>();
+    private final Map<MemberId, ListeningTransport> members = new HashMap<>();
     private final ClusterDashboard dashboard = new ClusterDashboard(FreeUrls.next(), CLUSTER);
 
     @AfterEach
     void close() {
-        members.values().forEach(JettyRaftTransport::close);
+        members.values().forEach(ListeningTransport::close);
         dashboard.close();
     }
 
     private void start(MemberId id) {
         URI own = urls.get(id);
-        JettyRaftTransport transport = JettyRaftTransport.builder(
+        ListeningTransport transport = ListeningTransport.builder(
                         TransportConfig.builder(id, CLUSTER)
                                 .peerUrls(List.of(own))
                                 .build(),
                         new RecordingCallback())
-                .metrics(dashboard.metrics(id))
+                .listeners(dashboard.listeners(id))
                 .listen(own.getHost(), own.getPort())
                 .build();
         urls.forEach((other, url) -> {

@@ -12,13 +12,13 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -36,7 +36,7 @@ class RelayDashboardIT {
 
     private final Map<MemberId, URI> frontends =
             new TreeMap<>(Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl()));
-    private final Map<MemberId, JettyRaftTransport> members = new TreeMap<>();
+    private final Map<MemberId, ListeningTransport> members = new TreeMap<>();
     private RelayOptions options;
     private Relay relay;
     private Chromium browser;
@@ -57,8 +57,8 @@ class RelayDashboardIT {
         relay.start();
     }
 
-    private JettyRaftTransport member(MemberId id) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(
+    private ListeningTransport member(MemberId id) {
+        ListeningTransport transport = ListeningTransport.builder(
                         TransportConfig.builder(id, Relays.CLUSTER)
                                 .peerUrls(List.of(frontends.get(id)))
                                 .peerDialect(Dialect.ETCD)
@@ -86,7 +86,7 @@ class RelayDashboardIT {
         } finally {
             browser.close();
             relay.close();
-            members.values().forEach(JettyRaftTransport::close);
+            members.values().forEach(ListeningTransport::close);
         }
     }
 

@@ -25,7 +25,7 @@ class BlockingCallsTest {
             "java\\.net\\.InetAddress\\.get(All)?ByName",
             "java\\.nio\\.(file\\.Files|channels\\.FileChannel)\\..*",
             "java\\.io\\.PrintStream\\..*",
-            "dev\\.rafthttp\\.(store\\.SafeFiles\\..*|runtime\\.TokenFile\\.get)"));
+            "dev\\.rafthttp\\.internal\\.util\\.(SafeFiles\\..*|TokenFile\\.get)"));
 
     /** The classes that may block, by the threads on which they do. */
     private static final Map<String, List<String>> ALLOWED = Map.of(
@@ -55,8 +55,8 @@ class BlockingCallsTest {
             List.of("PeerAddresses", "TlsLoader"),
             "the callback's own threads",
             List.of("CallbackPoster"),
-            "none: a future that is done, and an IP literal",
-            List.of("DirectBody", "CertificateNames"));
+            "none: an IP literal",
+            List.of("CertificateNames"));
 
     @Test
     void shouldBlockOnlyOnThreadsThatCarryNoMessages() {

@@ -20,7 +20,7 @@ enum ShippedModule {
     CLIENT("rafthttp-client", CORE),
     SERVER("rafthttp-server", CLIENT),
     METRICS("integrations/metrics", CORE),
-    MICRORAFT("integrations/microraft", CORE),
+    MICRORAFT("integrations/microraft", SERVER),
     SAFETY("integrations/safety", CORE),
     SIDECAR_CLIENT("clients/java", CORE),
     ADMIN("apps/admin", SERVER, METRICS, SAFETY, SIDECAR_CLIENT),

@@ -1,9 +1,8 @@
 package dev.rafthttp.admin.dashboard;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.TransportMonitor;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.http.ApiServer;
@@ -15,7 +14,9 @@ import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.TransportListener;
 import java.net.URI;
 import java.util.List;
@@ -45,7 +46,7 @@ public final class ClusterDashboard implements AutoCloseable {
     private final MetricsApi metrics = new MetricsApi(counts, List.of());
     private final History history = metrics.history(SHOWN);
     private final Tap tap = new Tap();
-    private final Map<MemberId, TransportMonitor> transports = new ConcurrentSkipListMap<>();
+    private final Map<MemberId, RaftTransport> transports = new ConcurrentSkipListMap<>();
     private final ApiServer server;
 
     /** What {@code GET /v1/status} answers. */
@@ -71,14 +72,14 @@ public final class ClusterDashboard implements AutoCloseable {
         return url;
     }
 
-    /** The metrics that a member's transport needs, so that the dashboard can show it. */
-    public TransportListener metrics(MemberId member) {
+    /** The listeners that a member's transport needs, so that the dashboard can show it. */
+    public List<TransportListener> listeners(MemberId member) {
         TransportListener told = peer -> new Lanes(member, peer);
-        return counts.of(member).and(told);
+        return List.of(counts.of(member), told);
     }
 
     /** Shows a member from now on. A later transport of the same member replaces the earlier one. */
-    public void show(MemberId member, TransportMonitor transport) {
+    public void show(MemberId member, RaftTransport transport) {
         transports.put(member, transport);
     }
 
@@ -125,13 +126,19 @@ public final class ClusterDashboard implements AutoCloseable {
         }
 
         @Override
-        public void attached(Lane lane) {
-            lanes.add("lane-attached", new LaneEvent(from, to, lane.label()));
+        public void streamOpened(StreamType type, Direction direction) {
+            add("lane-attached", type, direction);
         }
 
         @Override
-        public void detached(Lane lane) {
-            lanes.add("lane-detached", new LaneEvent(from, to, lane.label()));
+        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+            add("lane-detached", type, direction);
+        }
+
+        private void add(String event, StreamType type, Direction direction) {
+            if (direction == Direction.OUTBOUND) {
+                lanes.add(event, new LaneEvent(from, to, type.label()));
+            }
         }
     }
 

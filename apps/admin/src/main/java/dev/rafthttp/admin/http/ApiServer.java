@@ -2,11 +2,11 @@ package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
-import dev.rafthttp.internal.server.connector.ReadyConnector;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.internal.util.UrlHost;
-import dev.rafthttp.sidecarclient.SidecarAddress;
+import dev.rafthttp.sidecarclient.internal.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
@@ -172,7 +172,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private Listener tcp(HttpConnectionFactory connections) {
-        ServerConnector connector = new ReadyConnector(jetty, connections);
+        ServerConnector connector = PeerConnectors.newConnector(jetty, connections);
         UrlHost host = UrlHost.of(listen);
         connector.setHost(host.name());
         connector.setPort(host.port());
@@ -191,7 +191,7 @@ public final class ApiServer implements AutoCloseable {
 
             @Override
             public void close() {
-                connector.close();
+                PeerConnectors.release(connector);
             }
         };
     }

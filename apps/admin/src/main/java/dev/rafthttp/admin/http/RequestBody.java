@@ -1,7 +1,6 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.util.Handover;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
@@ -110,7 +109,7 @@ public final class RequestBody implements Runnable {
                 return;
             }
         }
-        Handover.give(this, request.getComponents().getExecutor());
+        request.getComponents().getExecutor().execute(this);
     }
 
     private boolean take(Content.Chunk chunk) {

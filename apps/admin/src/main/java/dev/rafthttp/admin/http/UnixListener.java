@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.server.connector.ReadyConnector;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;
@@ -51,7 +51,7 @@ final class UnixListener implements ApiServer.Listener {
     UnixListener(Server jetty, Path socket, HttpConnectionFactory connections) {
         this.socket = socket.toAbsolutePath();
         connector = new UnixDomainServerConnector(jetty, 1, 1, connections);
-        connector.setAcceptQueueSize(ReadyConnector.BACKLOG);
+        connector.setAcceptQueueSize(PeerConnectors.BACKLOG);
         jetty.addConnector(connector);
     }
 

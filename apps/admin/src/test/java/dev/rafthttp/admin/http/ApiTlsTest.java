@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;

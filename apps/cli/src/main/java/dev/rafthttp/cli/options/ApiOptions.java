@@ -8,7 +8,7 @@ import dev.rafthttp.internal.tls.TlsFile;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsValidationError;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.SidecarAddress;
+import dev.rafthttp.sidecarclient.internal.SidecarAddress;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;
 import java.net.URI;

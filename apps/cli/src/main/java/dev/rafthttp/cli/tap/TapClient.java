@@ -4,7 +4,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

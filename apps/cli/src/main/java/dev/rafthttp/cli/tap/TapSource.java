@@ -5,7 +5,7 @@ import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.SidecarAddress;
+import dev.rafthttp.sidecarclient.internal.SidecarAddress;
 import java.net.URI;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

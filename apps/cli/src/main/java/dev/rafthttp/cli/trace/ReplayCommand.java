@@ -12,7 +12,7 @@ import dev.rafthttp.cli.tap.TapSource;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;

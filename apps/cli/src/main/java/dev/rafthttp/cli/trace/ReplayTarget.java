@@ -5,7 +5,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

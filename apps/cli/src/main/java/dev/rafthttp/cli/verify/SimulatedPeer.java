@@ -7,11 +7,11 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -30,7 +30,7 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final MemberId node;
     private final Script script;
-    private final JettyRaftTransport transport;
+    private final ListeningTransport transport;
     private volatile boolean isNodeRemoved;
 
     /** What the peer does with the node's messages. */
@@ -51,8 +51,8 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
                 .redial(REDIAL, REDIAL.multipliedBy(2), AFTER_REFUSAL)
                 .closeTimeout(AFTER_REFUSAL)
                 .build();
-        JettyRaftTransport.Builder builder =
-                JettyRaftTransport.builder(config, this).snapshotReceiver(this::receive);
+        ListeningTransport.Builder builder =
+                ListeningTransport.builder(config, this).snapshotReceiver(this::receive);
         for (URI url : peer.urls()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.internal.util.Buffers;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -16,7 +17,7 @@ final class CollectedRequest extends Request.Wrapper {
 
     CollectedRequest(Request request, ByteString body) {
         super(request);
-        this.body = new ByteBufferContentSource(body.asReadOnlyByteBuffer());
+        this.body = new ByteBufferContentSource(Buffers.split(body.asReadOnlyByteBuffer()));
         this.length = body.size();
         this.headers = HttpFields.build(request.getHeaders())
                 .remove(HttpHeader.EXPECT)

@@ -5,6 +5,8 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
@@ -164,32 +166,11 @@ final class Couplings {
         }
 
         @Override
-        public void versionAnnounced(MemberId peer, ServerVersion version) {
-            ServerVersion before = versions.put(peer, version);
-            if (!version.equals(before == null ? UNTOLD : before)) {
-                versionChanged(peer);
-            }
-        }
-
-        @Override
         public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             if (direction == Direction.INBOUND) {
                 coupling(source(peer, type)).sourceAsked(request);
             } else {
                 coupling(sink(peer, type)).sinkAsked(request);
-            }
-        }
-
-        @Override
-        public void opened(MemberId peer, StreamType type, Direction direction) {
-            if (!removals.isEmpty()) {
-                removals.computeIfPresent(
-                        proxied, (member, removal) -> removal.toldBy().equals(Optional.of(peer)) ? null : removal);
-            }
-            if (direction == Direction.INBOUND) {
-                tell(source(peer, type), Coupling::sourceOpened);
-            } else {
-                tell(sink(peer, type), Coupling::sinkOpened);
             }
         }
 
@@ -201,24 +182,59 @@ final class Couplings {
         }
 
         @Override
-        public void closed(MemberId peer, StreamType type, Direction direction, Throwable cause) {
-            if (direction == Direction.INBOUND) {
-                tell(source(peer, type), coupling -> coupling.sourceClosed(cause));
-            } else {
-                tell(sink(peer, type), coupling -> coupling.sinkClosed(cause));
-            }
+        public PeerListener forPeer(MemberId peer) {
+            return new Streams(peer);
         }
 
-        @Override
-        public void refused(MemberId peer, StreamType type, RaftTransportException cause) {
-            events.dialFailed(peer, proxied, type, cause);
-            if (cause instanceof RemovedMemberException removed) {
-                passOnRemoval(source(peer, type), removed);
+        /** The streams between the proxy and one peer. */
+        private final class Streams implements PeerListener {
+            private final MemberId peer;
+
+            Streams(MemberId peer) {
+                this.peer = peer;
             }
-            if (topology.isDirect(peer)) {
-                tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
-            } else {
-                tell(sink(peer, type), Coupling::sinkRefused);
+
+            @Override
+            public void versionAnnounced(ServerVersion version) {
+                ServerVersion before = versions.put(peer, version);
+                if (!version.equals(before == null ? UNTOLD : before)) {
+                    versionChanged(peer);
+                }
+            }
+
+            @Override
+            public void streamOpened(StreamType type, Direction direction) {
+                if (!removals.isEmpty()) {
+                    removals.computeIfPresent(
+                            proxied, (member, removal) -> removal.toldBy().equals(Optional.of(peer)) ? null : removal);
+                }
+                if (direction == Direction.INBOUND) {
+                    tell(source(peer, type), Coupling::sourceOpened);
+                } else {
+                    tell(sink(peer, type), Coupling::sinkOpened);
+                }
+            }
+
+            @Override
+            public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+                if (direction == Direction.INBOUND) {
+                    tell(source(peer, type), coupling -> coupling.sourceClosed(cause));
+                } else {
+                    tell(sink(peer, type), coupling -> coupling.sinkClosed(cause));
+                }
+            }
+
+            @Override
+            public void dialFailed(StreamType type, RaftTransportException cause) {
+                events.dialFailed(peer, proxied, type, cause);
+                if (cause instanceof RemovedMemberException removed) {
+                    passOnRemoval(source(peer, type), removed);
+                }
+                if (topology.isDirect(peer)) {
+                    tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
+                } else {
+                    tell(sink(peer, type), Coupling::sinkRefused);
+                }
             }
         }
     }
@@ -250,8 +266,7 @@ final class Couplings {
         @Override
         public void close(Throwable cause) {
             streams.apply(link.to())
-                    .ifPresent(
-                            control -> control.close(link.from(), link.type(), StreamCoupler.Direction.INBOUND, cause));
+                    .ifPresent(control -> control.close(link.from(), link.type(), Direction.INBOUND, cause));
         }
     }
 
@@ -278,8 +293,7 @@ final class Couplings {
         @Override
         public void close(Throwable cause) {
             streams.apply(link.from())
-                    .ifPresent(
-                            control -> control.close(link.to(), link.type(), StreamCoupler.Direction.OUTBOUND, cause));
+                    .ifPresent(control -> control.close(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }
 

@@ -101,7 +101,7 @@ final class Frontend implements AutoCloseable {
                 }
             }
         } catch (CannotListenException e) {
-            opened.values().forEach(ServerConnector::close);
+            opened.values().forEach(PeerConnectors::release);
             throw e;
         } catch (Error e) {
             opened.values().forEach(this::discard);
@@ -150,7 +150,7 @@ final class Frontend implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("the connections at {}:{} did not end cleanly", connector.getHost(), connector.getPort(), e);
         }
-        connector.close();
+        PeerConnectors.release(connector);
     }
 
     /** Begins to answer. */
@@ -165,7 +165,7 @@ final class Frontend implements AutoCloseable {
     /** Stops listening, waits for the requests under way, and closes those that take longer than the grace. */
     @Override
     public synchronized void close() {
-        connectors.values().forEach(ServerConnector::close);
+        connectors.values().forEach(PeerConnectors::release);
         try {
             if (jetty.isRunning()) {
                 requests.shutdown().get(grace.toMillis(), TimeUnit.MILLISECONDS);

@@ -12,6 +12,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.server.connector.CertifiedPosts;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
@@ -22,7 +23,6 @@ import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -45,7 +45,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 public final class MemberProxy implements AutoCloseable {
     private final Topology topology;
     private final Couplings couplings;
-    private final JettyRaftTransport transport;
+    private final ListeningTransport transport;
     private final Frontend frontend;
 
     /** The next hops of the members to which it talks. Read by any thread. */
@@ -81,8 +81,8 @@ public final class MemberProxy implements AutoCloseable {
         this.topology = topology;
         this.couplings = couplings;
         TransportConfig config = config(member, topology, grace, limits);
-        this.transport = JettyRaftTransport.builder(config, callback)
-                .metrics(traffic.streamsOf(member.id()))
+        this.transport = ListeningTransport.builder(config, callback)
+                .listeners(traffic.streamsOf(member.id()))
                 .coupler(couplings.of(member.id()))
                 .received(received)
                 .build();

@@ -8,6 +8,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -88,7 +89,7 @@ public final class Traffic {
     }
 
     /** The streams of the transport that proxies a member. */
-    public TransportListener streamsOf(MemberId proxied) {
+    public List<TransportListener> streamsOf(MemberId proxied) {
         TransportListener counts = new TransportListener() {
             @Override
             public PeerListener forPeer(MemberId peer) {
@@ -100,7 +101,7 @@ public final class Traffic {
                 Traffic.this.exchangeFailed();
             }
         };
-        return counts.and(metrics.apply(proxied));
+        return List.of(counts, metrics.apply(proxied));
     }
 
     private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerListener {

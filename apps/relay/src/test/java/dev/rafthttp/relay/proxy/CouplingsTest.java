@@ -9,10 +9,10 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.Direction;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -56,7 +56,7 @@ class CouplingsTest {
         @Override
         public void dial(MemberId peer, StreamType lane) {
             dials.add(proxied + " to " + peer + " " + lane);
-            couplings.of(proxied).refused(peer, lane, REMOVED);
+            couplings.of(proxied).forPeer(peer).dialFailed(lane, REMOVED);
         }
 
         @Override
@@ -88,20 +88,20 @@ class CouplingsTest {
         REFUSED {
             @Override
             void tell(StreamCoupler coupler) {
-                coupler.refused(Relays.B, StreamType.MESSAGE, REMOVED);
+                coupler.forPeer(Relays.B).dialFailed(StreamType.MESSAGE, REMOVED);
             }
         },
         CLOSED {
             @Override
             void tell(StreamCoupler coupler) {
-                coupler.closed(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
+                coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
             }
         },
         OPENED {
             @Override
             void tell(StreamCoupler coupler) {
-                coupler.opened(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND);
-                coupler.closed(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
+                coupler.forPeer(Relays.B).streamOpened(StreamType.MESSAGE, Direction.OUTBOUND);
+                coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
             }
         };
 
@@ -136,12 +136,12 @@ class CouplingsTest {
         };
         ofB.requested(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);
         ofA.requested(Relays.B, StreamType.MSGAPP, Direction.INBOUND, request);
-        ofA.opened(Relays.B, StreamType.MSGAPP, Direction.INBOUND);
+        ofA.forPeer(Relays.B).streamOpened(StreamType.MSGAPP, Direction.INBOUND);
 
         CompletionStage<Void> readable = ofA.whenReadable(Relays.B, StreamType.MSGAPP);
         assertThat(readable).isNotDone();
 
-        ofB.opened(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND);
+        ofB.forPeer(Relays.A).streamOpened(StreamType.MSGAPP, Direction.OUTBOUND);
         assertThat(readable).isCompleted();
     }
 
@@ -160,13 +160,13 @@ class CouplingsTest {
         couplings.met(Relays.A, Relays.B);
         assertThat(ofA.announcedVersion()).contains(Couplings.UNTOLD);
 
-        couplings.of(Relays.B).versionAnnounced(Relays.A, OLD);
+        couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(OLD);
         assertThat(ofA.announcedVersion()).contains(OLD);
         closed.clear();
-        couplings.of(Relays.B).versionAnnounced(Relays.A, OLD);
+        couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(OLD);
         assertThat(closed).isEmpty();
 
-        couplings.of(Relays.B).versionAnnounced(Relays.A, NEW);
+        couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(NEW);
         assertThat(ofA.announcedVersion()).contains(NEW);
         assertThat(closed).containsExactlyInAnyOrder("a to b MSGAPP", "a to b MESSAGE");
     }

@@ -5,15 +5,16 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.Backoff;
-import dev.rafthttp.internal.util.Handover;
+import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.FollowedCa;
-import dev.rafthttp.sidecarclient.LocalConnector;
+import dev.rafthttp.sidecarclient.internal.FollowedCa;
+import dev.rafthttp.sidecarclient.internal.LocalConnector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -25,7 +26,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.eclipse.jetty.client.BytesRequestContent;
+import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
@@ -165,7 +166,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         if (!posting.get() && posting.compareAndSet(false, true)) {
             try {
                 // Not on this thread, which reads the network: a post reads the file with the token.
-                Handover.give(this::next, http.getExecutor());
+                http.getExecutor().execute(this::next);
             } catch (RuntimeException | Error e) {
                 again(e.toString());
             }
@@ -203,7 +204,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
                 .timeout(wholePostMillis, TimeUnit.MILLISECONDS)
                 .headers(headers ->
                         token.ifPresent(file -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + file.get())))
-                .body(new BytesRequestContent(FrameBatch.CONTENT_TYPE, messages))
+                .body(new ByteBufferRequestContent(FrameBatch.CONTENT_TYPE, Buffers.split(ByteBuffer.wrap(messages))))
                 .send(this::answered);
     }
 

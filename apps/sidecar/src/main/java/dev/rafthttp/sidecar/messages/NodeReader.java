@@ -1,7 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.admin.http.ConnectionWatch;
-import dev.rafthttp.internal.util.Handover;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -110,7 +109,7 @@ final class NodeReader implements Callback {
 
     private void handOver() {
         try {
-            Handover.give(drainTask, executor);
+            executor.execute(drainTask);
         } catch (RuntimeException | Error e) {
             abort(e);
         }
@@ -156,7 +155,7 @@ final class NodeReader implements Callback {
                 }
                 lastWriteNanos = System.nanoTime();
                 if (--left == 0) {
-                    Handover.give(drainTask, executor);
+                    executor.execute(drainTask);
                     return;
                 }
                 piece = prepare();

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.peers;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerMembership;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
@@ -24,7 +24,7 @@ import java.util.function.Function;
  * told. Questions, which come with every message, take no lock.
  */
 public final class Peers {
-    private final PeerMembership transport;
+    private final RaftTransport transport;
     private final MemberId member;
     private final Dialect usual;
     private final int max;
@@ -53,7 +53,7 @@ public final class Peers {
      * @throws StateFileException if there is a file of peers that cannot be read, or belongs to another cluster
      */
     public Peers(
-            PeerMembership transport,
+            RaftTransport transport,
             MemberId member,
             ClusterId cluster,
             Dialect usual,

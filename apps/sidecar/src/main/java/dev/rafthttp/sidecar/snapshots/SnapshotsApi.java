@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.snapshots;
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.MessageSender;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonErrors;
 import dev.rafthttp.admin.json.MessageText;
@@ -54,7 +54,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     /** One of the tags of an If-Match or If-None-Match, with the comma or the end of the value behind it. */
     private static final Pattern TAG = Pattern.compile("\\G\\s*(?:(?:W/)?\"[^\"]*\"|[^\",;\\s]*)\\s*(,|$)");
 
-    private final MessageSender transport;
+    private final RaftTransport transport;
     private final Outgoing outgoing;
     private final NodeEvents events;
     private final ReceivedSnapshots snapshotStore;
@@ -75,7 +75,7 @@ public final class SnapshotsApi extends Handler.Abstract {
 
     /** @param snapshotStore the snapshot data that came from peers */
     public SnapshotsApi(
-            MessageSender transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
+            RaftTransport transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.events = events;

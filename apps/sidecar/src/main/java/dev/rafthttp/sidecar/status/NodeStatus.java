@@ -3,8 +3,8 @@ package dev.rafthttp.sidecar.status;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovalStatus;
-import dev.rafthttp.TransportMonitor;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.PeerDocument;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 
 /** Collects the status of all parts of a sidecar for {@code GET /v1/status}. Any thread. */
 public final class NodeStatus {
-    private final TransportMonitor transport;
+    private final RaftTransport transport;
     private final NodeInbox inbox;
     private final NodeLink link;
     private final Outgoing outgoing;
@@ -70,7 +70,7 @@ public final class NodeStatus {
      * @param errors asked each time
      */
     public NodeStatus(
-            TransportMonitor transport,
+            RaftTransport transport,
             NodeInbox inbox,
             NodeLink link,
             Outgoing outgoing,

@@ -7,7 +7,7 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerMembership;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.admin.http.RequestBody;
@@ -134,7 +134,7 @@ public class PostedMessagesFuzzTest {
 
     private static Outgoing outgoing() {
         Peers peers = new Peers(
-                Doing.as(PeerMembership.class, (method, given) -> null),
+                Doing.as(RaftTransport.class, (method, given) -> null),
                 NODE,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,

@@ -9,7 +9,6 @@ import dev.rafthttp.admin.dashboard.ClusterDashboard;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
-import dev.rafthttp.spi.TransportListener;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.net.URI;
 import java.util.Collection;
@@ -164,10 +163,7 @@ public final class KvCluster implements AutoCloseable {
         TransportConfig config =
                 TransportConfig.builder(id, CLUSTER).peerUrls(List.of(own)).build();
         RaftTransport transport = transports.create(
-                config,
-                callback,
-                dashboard.map(shown -> shown.metrics(id)).orElse(TransportListener.NONE),
-                own.getPort());
+                config, callback, dashboard.map(shown -> shown.listeners(id)).orElse(List.of()), own.getPort());
         dashboard.ifPresent(shown -> shown.show(id, transport));
         return new TransportLink(transport, others, message -> dashboard.ifPresent(shown -> shown.sent(message)));
     }

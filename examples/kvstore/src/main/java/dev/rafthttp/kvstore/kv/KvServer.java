@@ -2,7 +2,7 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.internal.server.connector.ReadyConnector;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.util.UrlHost;
 import java.io.IOException;
 import java.net.URI;
@@ -41,7 +41,7 @@ public final class KvServer implements AutoCloseable {
         threads.setName("kv-" + member);
         threads.setDaemon(true);
         server = new Server(threads);
-        connector = new ReadyConnector(server, new HttpConnectionFactory());
+        connector = PeerConnectors.newConnector(server, new HttpConnectionFactory());
         UrlHost host = UrlHost.of(url);
         connector.setHost(host.name());
         connector.setPort(host.port());
@@ -82,7 +82,7 @@ public final class KvServer implements AutoCloseable {
         try {
             server.stop();
             // Jetty does not close a connector that was bound and never started.
-            connector.close();
+            PeerConnectors.release(connector);
         } catch (Exception failure) {
             throw new IllegalStateException("member " + member + " cannot stop serving its keys", failure);
         }

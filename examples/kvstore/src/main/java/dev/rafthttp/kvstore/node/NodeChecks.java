@@ -11,7 +11,7 @@ import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.kvstore.kv.RaftGroup;
-import dev.rafthttp.sidecarclient.SidecarAddress;
+import dev.rafthttp.sidecarclient.internal.SidecarAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

@@ -5,6 +5,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvOperations;
@@ -111,7 +112,7 @@ final class NodeProcess implements AutoCloseable {
                         options.sidecar(), options.member(), options.group().id(), callback)
                 .refused(this::refused);
         options.token().ifPresent(client::token);
-        options.trusted().ifPresent(client::trusting);
+        options.trusted().map(TrustedCa::file).ifPresent(client::trusting);
         return new SidecarLink(client.build());
     }
 

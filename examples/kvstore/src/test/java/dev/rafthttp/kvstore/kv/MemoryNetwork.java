@@ -38,7 +38,8 @@ public final class MemoryNetwork implements TransportFactory {
     private final Map<MessageType, Integer> delivered = new ConcurrentHashMap<>();
 
     @Override
-    public RaftTransport create(TransportConfig config, RaftCallback callback, TransportListener metrics, int port) {
+    public RaftTransport create(
+            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, int port) {
         return new Endpoint(config.memberId(), callback);
     }
 
@@ -70,6 +71,11 @@ public final class MemoryNetwork implements TransportFactory {
             if (listening.putIfAbsent(member, this) != null) {
                 throw new IllegalStateException("member " + member + " listens already");
             }
+        }
+
+        @Override
+        public void send(List<Message> messages) {
+            messages.forEach(this::send);
         }
 
         @Override

@@ -15,7 +15,7 @@ import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.kvstore.kv.Replica;
 import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
-import dev.rafthttp.sidecarclient.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;

@@ -5,7 +5,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.StreamType;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -114,8 +116,10 @@ final class PeerCounts implements PeerListener {
     }
 
     @Override
-    public void detached(Lane lane) {
-        lane(lane).closed.increment();
+    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+        if (direction == Direction.OUTBOUND) {
+            lane(type.lane()).closed.increment();
+        }
     }
 
     @Override

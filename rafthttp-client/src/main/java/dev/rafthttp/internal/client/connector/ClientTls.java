@@ -41,6 +41,15 @@ public final class ClientTls {
                 .orElseGet(() -> new HttpClientTransportOverHTTP(new PeerConnector((member, certificate) -> {})));
     }
 
+    /** Makes the connections of a client that dials peers with a user's own context. */
+    public static HttpClientTransportOverHTTP transport(SSLContext context) {
+        SslContextFactory.Client tls = new SslContextFactory.Client();
+        tls.setSslContext(context);
+        PeerConnector connector = new PeerConnector((member, certificate) -> {});
+        connector.setSslContextFactory(tls);
+        return new HttpClientTransportOverHTTP(connector);
+    }
+
     /**
      * The certificates with which a new connection to a peer would begin: equal as long as they are the same, and as
      * text for the log. Empty without TLS.

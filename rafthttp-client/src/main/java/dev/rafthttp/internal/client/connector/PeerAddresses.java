@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
+import dev.rafthttp.internal.util.UrlHost;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -12,7 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
 import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.SocketAddressResolver;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -53,13 +53,6 @@ public final class PeerAddresses implements SocketAddressResolver {
 
     /** The words of glibc and musl for a name that does not exist, EAI_NONAME. */
     private static final List<String> NO_SUCH_NAME = List.of(": Name or service not known", ": Name does not resolve");
-
-    /**
-     * An IP literal, as the host of a URL. No name has a colon. A name of only digits and dots is looked up like any
-     * other.
-     */
-    private static final Pattern IP_ADDRESS =
-            Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
 
     private final Lookup lookup;
     private final Executor executor;
@@ -104,14 +97,9 @@ public final class PeerAddresses implements SocketAddressResolver {
         this(lookup, executor, scheduler, patience, SILENCE);
     }
 
-    /** Whether the host of a URL is an IP address, and not a name. */
-    public static boolean isLiteral(String host) {
-        return IP_ADDRESS.matcher(host).matches();
-    }
-
     @Override
     public void resolve(String host, int port, Map<String, Object> context, Promise<List<InetSocketAddress>> promise) {
-        if (isLiteral(host)) {
+        if (UrlHost.isLiteral(host)) {
             InetSocketAddress address = new InetSocketAddress(host, port);
             if (!address.isUnresolved()) {
                 promise.succeeded(List.of(address));

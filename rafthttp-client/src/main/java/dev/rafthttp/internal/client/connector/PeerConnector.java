@@ -1,21 +1,17 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.jetty.ReadyEndPoint;
-import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectableChannel;
-import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import javax.net.ssl.SSLException;
 import org.eclipse.jetty.client.Destination;
@@ -24,7 +20,6 @@ import org.eclipse.jetty.io.ClientConnectionFactory;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
@@ -38,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  * that moment: the socket is queued for a selector that has ended, and stays open until the garbage collector finds it.
  */
 final class PeerConnector extends ClientConnector {
-    /** They prepare new connections, and clean up after closed ones. Jetty would start a thread for each of hundreds. */
-    private static final int CONNECTION_THREADS = 2;
 
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
     private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
@@ -61,11 +54,6 @@ final class PeerConnector extends ClientConnector {
             IO.close(channel);
             throw new ClosedChannelException();
         }
-    }
-
-    @Override
-    protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
-        return new ReadyEndPoint((SocketChannel) channel, selector, key, getScheduler());
     }
 
     @Override
@@ -157,13 +145,8 @@ final class PeerConnector extends ClientConnector {
 
     @Override
     protected SelectorManager newSelectorManager() {
-        Executor few = new LimitedExecutor(getExecutor(), CONNECTION_THREADS);
+
         return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
-            @Override
-            protected void execute(Runnable task) {
-                // The task at the start is the selector, which runs until the end.
-                (isStarting() ? getExecutor() : few).execute(task);
-            }
 
             @Override
             protected boolean doFinishConnect(SelectableChannel channel) throws IOException {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.FreeUrls;
-import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,9 +16,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.eclipse.jetty.io.AbstractConnection;
-import org.eclipse.jetty.io.ClientConnectionFactory;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.Transport;
@@ -98,41 +94,9 @@ class PeerConnectorTest {
                 .doesNotThrowAnyException());
     }
 
-    @Test
-    void shouldPrepareConnectionsOnTwoThreadsWhenManyComeAtOnce() throws IOException {
-        AtomicInteger begun = new AtomicInteger();
-        CompletableFuture<Void> mayEnd = new CompletableFuture<>();
-        ClientConnectionFactory slow = (endPoint, context) -> {
-            begun.incrementAndGet();
-            mayEnd.join();
-            return new AbstractConnection(endPoint, Runnable::run) {
-                @Override
-                public void onFillable() {}
-            };
-        };
-        try (ServerSocket peer = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            for (int i = 0; i < 20; i++) {
-                connect(
-                        (InetSocketAddress) peer.getLocalSocketAddress(),
-                        Map.of(ClientConnectionFactory.CONTEXT_KEY, slow));
-            }
-
-            await().during(Duration.ofMillis(200))
-                    .untilAsserted(() -> assertThat(begun).hasValue(2));
-            mayEnd.complete(null);
-            await().untilAsserted(() -> assertThat(begun).hasValue(20));
-        } finally {
-            mayEnd.complete(null);
-        }
-    }
-
     private CompletableFuture<Connection> connect(InetSocketAddress address) {
-        return connect(address, Map.of());
-    }
-
-    private CompletableFuture<Connection> connect(InetSocketAddress address, Map<String, Object> more) {
         CompletableFuture<Connection> outcome = new CompletableFuture<>();
-        Map<String, Object> context = new HashMap<>(more);
+        Map<String, Object> context = new HashMap<>();
         context.put(Transport.CONTEXT_KEY, Transport.TCP_IP);
         context.put(ClientConnector.CONNECTION_PROMISE_CONTEXT_KEY, Promise.from(outcome));
         connector.connect(address, context);

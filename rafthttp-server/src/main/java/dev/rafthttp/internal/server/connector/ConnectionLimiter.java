@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -17,7 +16,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -60,9 +58,6 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     /** A slow head is noticed up to this much later than allowed. */
     private static final long TICK_MILLIS = 500;
-
-    /** If no waiting request gets one of the few threads for this time, or twice as much, there are more threads. */
-    private static final long THREAD_WAIT_MILLIS = 25;
 
     private final AccessLimits limits;
     private final LongSupplier nanoTime;
@@ -112,8 +107,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /**
-     * Stands before all other handlers of the server. Notes which connections are in use, lets the requests of a sender wait
-     * that sends too many, and gives all others to as few of the server's threads as they need.
+     * Stands before all other handlers of the server. Notes which connections are in use, and delays the requests of a sender that sends too many.
      *
      * @param mayBeMember whether a member could have sent a request
      */
@@ -122,10 +116,6 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     private final class Entrance extends Handler.Wrapper {
-        private final Executor threads = LimitedExecutor.growing(
-                task -> getServer().getThreadPool().execute(task),
-                Math.max(2, Runtime.getRuntime().availableProcessors()),
-                look -> getServer().getScheduler().schedule(look, THREAD_WAIT_MILLIS, TimeUnit.MILLISECONDS));
 
         private final Predicate<Request> mayBeMember;
 
@@ -137,16 +127,12 @@ public final class ConnectionLimiter implements Connection.Listener {
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             long waitNanos = begun(request, response, mayBeMember);
-            Components server = request.getComponents();
-            Runnable later = () -> handleLate(request, response, callback);
-            if (waitNanos > 0) {
-                server.getScheduler().schedule(() -> threads.execute(later), waitNanos, TimeUnit.NANOSECONDS);
-            } else if (request.getConnectionMetaData().getConnector() instanceof ReadyConnector) {
-                // This may be one of the few threads that read heads, and some requests hold their thread for long.
-                threads.execute(later);
-            } else {
+            if (waitNanos == 0) {
                 return super.handle(request, response, callback);
             }
+            Components server = request.getComponents();
+            Runnable later = () -> server.getExecutor().execute(() -> handleLate(request, response, callback));
+            server.getScheduler().schedule(later, waitNanos, TimeUnit.NANOSECONDS);
             return true;
         }
 

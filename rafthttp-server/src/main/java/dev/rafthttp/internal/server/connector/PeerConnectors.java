@@ -1,8 +1,10 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -13,12 +15,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.IO;
 
 /**
  * Makes the connectors at which peers reach one member, or the relay that stands in for it. Sets everything that
@@ -28,6 +32,12 @@ import org.eclipse.jetty.server.ServerConnector;
 public final class PeerConnectors implements AutoCloseable {
     /** The largest buffer that Jetty's pool keeps. A larger one would be allocated, and zeroed, for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
+
+    /**
+     * How many connections may wait to be accepted. One more loses a second, until TCP tries again. Java's 50 are too few when all
+     * members of a large cluster dial at the same moment.
+     */
+    public static final int BACKLOG = 1024;
 
     private final HttpConfiguration http;
     private final Duration idleTimeout;
@@ -48,13 +58,32 @@ public final class PeerConnectors implements AutoCloseable {
             AccessLimits access,
             Optional<TlsReloader> tls,
             LongSupplier nanoTime) {
+        this(
+                http,
+                idleTimeout,
+                new ConnectionLimiter(access, nanoTime),
+                tls.map(files -> new ServerTls(files, nanoTime)));
+        tls.ifPresent(files -> files.watch(new TrustSweep(this::endPoints, false, files)));
+    }
+
+    /** The same with a user's own context of TLS. */
+    public PeerConnectors(
+            HttpConfiguration http,
+            Duration idleTimeout,
+            AccessLimits access,
+            TransportConfig.TlsContext tls,
+            LongSupplier nanoTime) {
+        this(http, idleTimeout, new ConnectionLimiter(access, nanoTime), Optional.of(new ServerTls(tls, nanoTime)));
+    }
+
+    private PeerConnectors(
+            HttpConfiguration http, Duration idleTimeout, ConnectionLimiter limiter, Optional<ServerTls> tls) {
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         http.setSendServerVersion(false);
         this.http = http;
         this.idleTimeout = idleTimeout;
-        this.tls = tls.map(files -> new ServerTls(files, nanoTime));
-        tls.ifPresent(files -> files.watch(new TrustSweep(this::endPoints, false, files)));
-        this.limiter = new ConnectionLimiter(access, nanoTime);
+        this.tls = tls;
+        this.limiter = limiter;
     }
 
     /**
@@ -73,7 +102,7 @@ public final class PeerConnectors implements AutoCloseable {
      * @param port 0 takes a free one
      */
     public ServerConnector open(Server server, String host, int port) throws IOException {
-        ServerConnector connector = new ReadyConnector(server, new HttpConnectionFactory(http));
+        ServerConnector connector = newConnector(server, new HttpConnectionFactory(http));
         tls.ifPresent(outer -> outer.addTo(connector));
         connector.addBean(accepted);
         limiter.addTo(connector);
@@ -83,6 +112,25 @@ public final class PeerConnectors implements AutoCloseable {
         connector.open();
         connectors.add(connector);
         return connector;
+    }
+
+    /**
+     * A connector with one selector, which also accepts. With an acceptor's thread the port would stay taken for a moment after the
+     * server has stopped.
+     */
+    public static ServerConnector newConnector(Server server, ConnectionFactory connections) {
+        ServerConnector connector = new ServerConnector(server, 0, 1, connections);
+        connector.setAcceptQueueSize(BACKLOG);
+        return connector;
+    }
+
+    /** Frees the port of such a connector. If it was opened and never started, Jetty's {@code close} does not. */
+    public static void release(ServerConnector connector) {
+        Object transport = connector.getTransport();
+        connector.close();
+        if (transport instanceof Closeable channel) {
+            IO.close(channel);
+        }
     }
 
     private Collection<EndPoint> endPoints() {

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server.connector;
 
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.util.Optional;
@@ -33,6 +34,15 @@ public final class ServerTls {
         ReloadingTls.follow(files, tls, "clients that dial");
         // Otherwise the first connector would own it, and end the TLS of all others when that connector
         // stops. It holds no thread.
+        LifeCycle.start(tls);
+    }
+
+    /** Uses a user's own context. */
+    public ServerTls(TransportConfig.TlsContext given, LongSupplier nanoTime) {
+        refused = new RefusedHandshakes(nanoTime);
+        trust = new ClientTrust(Optional.empty());
+        tls.setNeedClientAuth(given.clientCertAuth());
+        tls.setSslContext(given.context());
         LifeCycle.start(tls);
     }
 

@@ -1,7 +1,6 @@
 package dev.rafthttp.bench.library;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.kv.TransportLink;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -20,10 +19,9 @@ public final class MicroRaftOverRafthttp extends MicroRaftStore {
 
     @Override
     PeerLink link(int index, List<Integer> ports, RaftCallback callback) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(
-                        TransportConfig.builder(member(index), CLUSTER).build(), callback)
+        JettyRaftTransport transport = JettyRaftTransport.builder(member(index), CLUSTER)
                 .listen(LOOPBACK, ports.get(index))
-                .build();
+                .build(callback);
         for (int i = 0; i < ports.size(); i++) {
             if (i != index) {
                 transport.addPeer(member(i), List.of(URI.create("http://" + LOOPBACK + ":" + ports.get(i))));

@@ -5,7 +5,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
@@ -74,13 +73,11 @@ public final class RafthttpLink implements Link {
     }
 
     private static JettyRaftTransport open(MemberId id, boolean isCrowded, Consumer<Message> received) {
-        TransportConfig.Builder config = TransportConfig.builder(id, CLUSTER);
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, CLUSTER);
         if (isCrowded) {
-            config.streamTimeout(CROWDED_TIMEOUT).dialTimeout(CROWDED_TIMEOUT);
+            builder.streamTimeout(CROWDED_TIMEOUT).dialTimeout(CROWDED_TIMEOUT);
         }
-        JettyRaftTransport transport = JettyRaftTransport.builder(config.build(), new Receiver(received))
-                .listen("127.0.0.1", 0)
-                .build();
+        JettyRaftTransport transport = builder.listen("127.0.0.1", 0).build(new Receiver(received));
         transport.start();
         return transport;
     }

@@ -3,7 +3,6 @@ package dev.rafthttp.interop.follower;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
@@ -40,13 +39,13 @@ public final class EmbeddedFollower extends FollowerMember {
     public EmbeddedFollower(String name, Founders founders, ServerVersion version, Optional<PeerTls> tls) {
         super(founders.id(name));
         URI url = founders.url(name);
-        TransportConfig.Builder config = TransportConfig.builder(id(), founders.cluster())
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id(), founders.cluster())
                 .peerUrls(List.of(url))
                 .serverVersion(version)
                 .dialTimeout(PATIENCE)
                 .peerDialect(Dialect.ETCD);
-        tls.ifPresent(config::tls);
-        transport = JettyRaftTransport.builder(config.build(), this).build();
+        tls.ifPresent(builder::tls);
+        transport = builder.build(this);
         founders.urls().forEach((member, peerUrl) -> {
             if (!member.equals(name)) {
                 transport.addPeer(founders.id(member), List.of(peerUrl));

@@ -1,0 +1,52 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.peer.Connector;
+import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import java.net.URI;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.http.HttpStatus;
+
+/** Dials the streams of one peer with Jetty's client. Any thread. */
+record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer)
+        implements Connector {
+
+    @Override
+    public DialledStream newStream(
+            StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
+        return peer.dialect() == Dialect.PUSH
+                ? new PushStream(http, headers, peer, type, url, listener)
+                : new PullStream(http, headers, environment, peer, type, url, listener, turn);
+    }
+
+    @Override
+    public Optional<Object> certificates(URI url) {
+        return ClientTls.certificates(http, url, peer.id());
+    }
+
+    @Override
+    public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> outcome) {
+        ResponseText refusal = new ResponseText();
+        http.newRequest(url)
+                .tag(peer.id())
+                .path(Protocol.PROBING_PATH)
+                .headers(headers)
+                .timeout(environment.config().dialTimeout().toMillis(), TimeUnit.MILLISECONDS)
+                .onResponseContent((response, content) -> refusal.add(content))
+                .send(result -> outcome.accept(
+                        result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200
+                                ? Optional.empty()
+                                : Optional.of(
+                                        ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, refusal))));
+    }
+}

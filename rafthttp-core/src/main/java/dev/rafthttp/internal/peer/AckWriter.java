@@ -1,0 +1,174 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.Mailbox;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the acknowledgements of one push stream: how many messages have been taken from it.
+ *
+ * <p>No count is queued. The count is read when it is written, after the previous write has ended. A sender that does not read its
+ * acknowledgements therefore holds up nothing and costs nothing.
+ *
+ * <p>Any thread may call it, except for {@link #tick}. The state belongs to the peer's mailbox.
+ */
+public final class AckWriter {
+
+    /** How many link heartbeats get an acknowledgement each in one write. More than these share the last acknowledgement. */
+    private static final int MAX_ACKS = 16;
+
+    /** The body of the response. */
+    @FunctionalInterface
+    public interface Output {
+
+        /** As {@link StreamSink#write}. */
+        void write(ByteBuffer bytes, StreamSink.WriteCompletion completion);
+    }
+
+    private final Output output;
+    private final StreamReceiver receiver;
+    private final boolean isFull;
+    private final Clock clock;
+    private final long flowingNanos;
+    private final long idleNanos;
+    private final Mailbox mailbox;
+    private final Flusher flusher;
+    private final Completion completion = new Completion();
+    private final ByteBuffer acks = ByteBuffer.allocate(MAX_ACKS * Long.BYTES);
+
+    private boolean started;
+    private boolean broken;
+    private boolean timerDue;
+
+    /** Ends the response; null unless that is still to be done. */
+    private @Nullable Runnable complete;
+
+    private long writtenNanos;
+    private long writtenDelivered;
+    private long answeredHeartbeats;
+
+    AckWriter(
+            Output output,
+            StreamReceiver receiver,
+            boolean isFull,
+            TransportConfig config,
+            Clock clock,
+            Mailbox mailbox) {
+        this.output = output;
+        this.receiver = receiver;
+        this.isFull = isFull;
+        this.clock = clock;
+
+        this.flowingNanos = config.ackInterval().toNanos() - Peer.tickNanos(config);
+        this.idleNanos = config.ackIdleInterval().toNanos() - Peer.tickNanos(config);
+        this.mailbox = mailbox;
+        this.flusher = new Flusher(mailbox, this::step);
+        this.writtenNanos = clock.nanoTime();
+    }
+
+    /** Begins to write. The headers of the response must have been flushed. Call once. */
+    public void start() {
+        mailbox.execute(() -> {
+            started = true;
+            flusher.signal();
+        });
+    }
+
+    /** A link heartbeat has been read, which is acknowledged at once. */
+    void linkHeartbeatRead() {
+        flusher.signal();
+    }
+
+    /** Writes an acknowledgement if the next tick would be too late for it. Called in the mailbox. */
+    void tick(long nowNanos) {
+        if (nowNanos - writtenNanos >= (hasNews() ? flowingNanos : idleNanos)) {
+            timerDue = true;
+            flusher.signal();
+        }
+    }
+
+    /**
+     * Acknowledges the rest, and ends the response. The response is not used afterwards, because the container may reuse it.
+     *
+     * @param end ends the response
+     */
+    public void finish(Runnable end) {
+        mailbox.execute(() -> {
+            complete = end;
+            flusher.signal();
+        });
+    }
+
+    private boolean step() {
+        if (!started) {
+            return false;
+        }
+        if (!broken && isDue()) {
+            write();
+            return true;
+        }
+        if (complete != null) {
+            started = false;
+            complete.run();
+        }
+        return false;
+    }
+
+    private boolean isDue() {
+        return timerDue || receiver.linkHeartbeats() != answeredHeartbeats || (complete != null && hasNews());
+    }
+
+    private boolean hasNews() {
+        return receiver.delivered() != writtenDelivered;
+    }
+
+    private void write() {
+        // Heartbeats before messages: the response to a heartbeat counts at least the messages that came before it.
+        long heartbeats = receiver.linkHeartbeats();
+        long delivered = receiver.delivered();
+        acks.clear();
+        if (isFull) {
+            acks.putLong(delivered).putLong(receiver.refused()).putLong(heartbeats);
+        } else {
+            long count = Math.max(1, Math.min(heartbeats - answeredHeartbeats, MAX_ACKS));
+            for (int i = 0; i < count; i++) {
+                acks.putLong(delivered);
+            }
+        }
+        timerDue = false;
+        answeredHeartbeats = heartbeats;
+        writtenDelivered = delivered;
+        writtenNanos = clock.nanoTime();
+        try {
+            output.write(acks.flip(), completion);
+        } catch (RuntimeException | Error e) {
+            // The container has ended the request itself, because of its connection.
+            completion.failed(e);
+        }
+    }
+
+    private final class Completion implements StreamSink.WriteCompletion {
+
+        @Override
+        public void succeeded() {
+            mailbox.execute(flusher::resume);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            mailbox.execute(() -> {
+                broken = true;
+                // Queued first, so that the response is ended whatever the stream's owner throws.
+                mailbox.execute(flusher::resume);
+                receiver.close(
+                        cause instanceof IOException
+                                ? cause
+                                : new IOException("the response cannot be written", cause));
+            });
+        }
+    }
+}

@@ -1,0 +1,25 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.spi.StreamType;
+import java.net.URI;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/** The network, as the dialers of one peer see it. The client module implements it over HTTP. No method blocks. */
+public interface Connector {
+
+    /**
+     * Makes a stream in the peer's dialect, which is not dialled yet.
+     *
+     * @param turn in etcd's dialect, completed when the stream before this one has ended. Nothing is read before
+     */
+    DialledStream newStream(StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn);
+
+    /** The certificates with which a new connection would begin: equal as long as they are the same. Empty without TLS. */
+    Optional<Object> certificates(URI url);
+
+    /** Asks the peer, over a new connection, whether it accepts these certificates; the result is its refusal, if any. */
+    void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result);
+}

@@ -1,0 +1,106 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.spi.StreamType;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The streams that a peer writes on one lane, of which at most one is open. Called in the peer's mailbox, except where a method
+ * says otherwise.
+ */
+final class InboundLane {
+
+    private final StreamType type;
+    private final PeerStats stats;
+    private final Supplier<CompletionStage<Void>> readable;
+    private final DeliveryPermit permit = new DeliveryPermit();
+
+    /** Also read by the threads that check requests. */
+    private volatile @Nullable StreamReceiver current;
+
+    private @Nullable Throwable closeCause;
+
+    /** @param readable asked once per stream, for a stage that is completed when the stream may be read */
+    InboundLane(StreamType type, PeerStats stats, Supplier<CompletionStage<Void>> readable) {
+        this.type = type;
+        this.stats = stats;
+        this.readable = readable;
+    }
+
+    /** Any thread. */
+    StreamType type() {
+        return type;
+    }
+
+    /** Any thread. */
+    DeliveryPermit permit() {
+        return permit;
+    }
+
+    /** Takes a new stream, and closes the one before it. */
+    void accepted(StreamReceiver receiver) {
+        stats.accepted();
+        StreamReceiver old = current;
+        current = receiver;
+        if (old != null) {
+            // At once, so that listeners hear of its end before they hear of the new stream.
+            stats.ended(
+                    type,
+                    old.closeOrCause(new PeerUnreachableException("replaced by a newer stream of the same kind")));
+        }
+        if (closeCause != null) {
+            receiver.close(closeCause);
+        }
+    }
+
+    /** The sender has begun to use a stream. It is read when the coupler allows that. */
+    void begun(StreamReceiver receiver) {
+        if (!receiver.equals(current) || receiver.isClosed()) {
+            return;
+        }
+        stats.begun(type);
+        try {
+            readable.get().thenRun(receiver::allowReading);
+        } catch (RuntimeException | Error e) {
+            receiver.close(e);
+            throw e;
+        }
+    }
+
+    /** A stream has closed. */
+    void ended(StreamReceiver receiver, Throwable cause) {
+        if (receiver.equals(current)) {
+            current = null;
+            stats.ended(type, cause);
+        }
+    }
+
+    /** The stream that is open; null if there is none. Any thread. */
+    @Nullable StreamReceiver open() {
+        StreamReceiver receiver = current;
+        return receiver == null || receiver.isClosed() ? null : receiver;
+    }
+
+    void closeStream(Throwable cause) {
+        StreamReceiver receiver = current;
+        if (receiver != null) {
+            ended(receiver, receiver.closeOrCause(cause));
+        }
+    }
+
+    /** Closes the stream, and each that is still accepted. */
+    void close(Throwable cause) {
+        closeCause = cause;
+        closeStream(cause);
+    }
+
+    void tick(long nowNanos, boolean mayCut) {
+        StreamReceiver receiver = open();
+        if (receiver != null) {
+            receiver.tick(nowNanos, mayCut);
+        }
+    }
+}

@@ -1,0 +1,446 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.Backoff;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a stream open for one lane of one peer. In the push dialect the stream carries this member's messages, in etcd's dialect
+ * the peer's. The dialer dials, and dials again whenever the stream has ended. In a relay the coupler decides when to dial.
+ *
+ * <p>Called in the peer's mailbox, which owns the state.
+ *
+ * <h2>Renewal</h2>
+ *
+ * A stream is opened again if new connections to the peer begin with other certificates, or if TLS will soon update its keys.
+ * Nothing is lost by that, and no message overtakes another:
+ *
+ * <ul>
+ *   <li>In the push dialect this member first verifies that the peer accepts the certificates. Then it ends the body of the stream.
+ *       The peer takes all of it, and ends its response. Then the next stream is dialled. Messages wait meanwhile.
+ *   <li>In etcd's dialect only the peer can end its stream without a loss, and it does so when it accepts another one. So this
+ *       member dials the other stream first, and reads the old one to its end before it reads the new one. etcd never does that,
+ *       so this member also finishes the stream that it serves; docs/adr/0035.
+ * </ul>
+ *
+ * If the peer does not respond or accept that, the present stream stays.
+ */
+final class StreamDialer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
+
+    /** The longest that a dial may take, in dial timeouts. By default that is 4 s, so that a peer that moved is found within 5 s. */
+    private static final int MAX_PATIENCE = 4;
+
+    /** Lines per outage. More reasons tell nothing new, and a peer may word each of its responses in another way. */
+    private static final int MAX_LOGGED_REFUSALS = 6;
+
+    private static final Pattern MILLIS = Pattern.compile("\\d+ ms");
+
+    private final PeerEnvironment environment;
+    private final TransportConfig config;
+    private final Connector connector;
+    private final Peer peer;
+    private final StreamType type;
+    private final boolean byItself;
+    private final Backoff backoff;
+    private final LogLimiter notRenewedLog;
+    private final Set<String> loggedRefusals = new HashSet<>();
+
+    /** The stream that is dialled or open; null between two. */
+    private @Nullable Attempt current;
+
+    /** Whether a dial follows the end of the current stream. */
+    private boolean wanted;
+
+    private boolean closed;
+    private boolean renewing;
+    private Cancellable redial = Cancellable.NONE;
+
+    /**
+     * How long the next dial may take, in dial timeouts. It doubles when a dial has used up its time. A busy peer accepts late; if
+     * each dial were given up after the same time, the peer would only ever accept dials that were given up already.
+     */
+    private int patience = 1;
+
+    /** With which the first dial began; empty without TLS. */
+    private Optional<Object> firstCertificates = Optional.empty();
+
+    /** With which the last stream began that the peer has accepted. */
+    private Optional<Object> acceptedCertificates = Optional.empty();
+
+    /** For which the stream that the peer dials was renewed last. */
+    private Optional<Object> servedCertificates = Optional.empty();
+
+    /** Whether the last dial reached another server than the peer. Also read by the prober. */
+    private volatile boolean misdirected;
+
+    StreamDialer(PeerEnvironment environment, Connector connector, Peer peer, StreamType type) {
+        this.environment = environment;
+        this.config = environment.config();
+        this.connector = connector;
+        this.peer = peer;
+        this.type = type;
+        this.byItself = environment.coupler().dialsByItself(peer.id(), type);
+        // WIRE: in etcd's dialect the pause is the same each time. Jitter takes up to half.
+        long pull = config.pullRedial().multipliedBy(2).toNanos();
+        this.backoff = peer.dialect() == Dialect.PUSH
+                ? new Backoff(config.redialMin().toNanos(), config.redialMax().toNanos(), environment.random())
+                : new Backoff(pull, pull, environment.random());
+        this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
+    }
+
+    /** Begins to dial, unless the coupler decides when. */
+    void start() {
+        if (byItself) {
+            dial();
+        }
+    }
+
+    /** Dials. If there is a stream or a dial already, dials after its end. */
+    void dial() {
+        wanted = current != null;
+        if (current == null && !closed) {
+            current = new Attempt();
+            current.turn.complete(null);
+            current.open();
+        }
+    }
+
+    private Cancellable after(long nanos, Runnable event) {
+        return environment.scheduler().schedule(() -> peer.mailbox().execute(event), nanos);
+    }
+
+    /** One dial, and the stream that it opens. */
+    private final class Attempt implements DialledStream.Listener {
+
+        private final URI url = peer.urls().pick();
+        private final long startNanos = environment.scheduler().nanoTime();
+        private Optional<Object> certificates = Optional.empty();
+
+        /** The names by which the peer's certificate is checked. */
+        private final List<String> names = namesAt(url);
+
+        private final CompletableFuture<Void> turn = new CompletableFuture<>();
+        private @Nullable DialledStream stream;
+        private Cancellable deadline = Cancellable.NONE;
+        private boolean isOpen;
+        private boolean isOver;
+        private boolean isNearKeyLimit;
+
+        /** In the push dialect: whether the stream was finished, so that the next is dialled without a pause. */
+        private boolean isFinished;
+
+        /** In etcd's dialect: the stream that was dialled to replace this one. Also read by the stream's reader. */
+        private volatile @Nullable Attempt successor;
+
+        void open() {
+            try {
+                certificates = connector.certificates(url);
+                if (firstCertificates.isEmpty()) {
+                    firstCertificates = certificates;
+                }
+
+                DialledStream dialled = connector.newStream(type, url, this, turn);
+                stream = dialled;
+                Duration limit = config.dialTimeout().multipliedBy(patience);
+                deadline = after(limit.toNanos(), () -> dialled.dialTimedOut(limit.toMillis()));
+                dialled.open();
+            } catch (RuntimeException | Error e) {
+                FatalErrors.report(e);
+                LOG.error("the {} stream to peer {} could not be dialled", type.label(), peer.id(), e);
+                refused(new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + e, e));
+            }
+        }
+
+        void close(Throwable cause) {
+            if (stream != null) {
+                stream.close(cause);
+            }
+        }
+
+        private void post(Runnable event) {
+            peer.mailbox().execute(() -> {
+                if (!isOver) {
+                    event.run();
+                }
+            });
+        }
+
+        private void postEnd(Runnable event) {
+            post(() -> {
+                isOver = true;
+                deadline.cancel();
+                event.run();
+            });
+        }
+
+        @Override
+        public void opened() {
+            post(() -> onOpened(this));
+        }
+
+        @Override
+        public void lost() {
+            postEnd(() -> onLost(this));
+        }
+
+        @Override
+        public void refused(RaftTransportException cause) {
+            postEnd(() -> onRefused(this, cause));
+        }
+
+        @Override
+        public void nearKeyLimit() {
+            post(() -> {
+                isNearKeyLimit = true;
+                renewIfOutdated(Duration.ZERO);
+            });
+        }
+
+        @Override
+        public boolean hasSuccessor() {
+            return successor != null;
+        }
+    }
+
+    private void onOpened(Attempt attempt) {
+        attempt.isOpen = true;
+        attempt.deadline.cancel();
+        renewing = false;
+        misdirected = false;
+        if (acceptedCertificates.isPresent() && !acceptedCertificates.equals(attempt.certificates)) {
+            LOG.info(
+                    "opened the {} stream with peer {} again, with {}",
+                    type.label(),
+                    peer.id(),
+                    attempt.certificates.orElse("no certificates"));
+        }
+        acceptedCertificates = attempt.certificates;
+    }
+
+    private void onLost(Attempt attempt) {
+        loggedRefusals.clear();
+        backoff.reset();
+        patience = Math.max(1, patience / 2);
+        Attempt successor = attempt.successor;
+        if (successor == null) {
+            idle(attempt.isFinished ? 0 : backoff.nextNanos());
+        } else {
+            current = successor;
+            closeIfMoved();
+            successor.turn.complete(null);
+        }
+    }
+
+    private void onRefused(Attempt attempt, RaftTransportException cause) {
+        if (closed) {
+            return;
+        }
+        if (current != null && attempt.equals(current.successor)) {
+            current.successor = null;
+            notRenewed(cause);
+            return;
+        }
+        renewing = false;
+        misdirected = cause instanceof ClusterMismatchException
+                || (cause.getCause() instanceof RefusalResponse response
+                        && !Refusal.isFromMember(config.clusterId(), response::header));
+        long took = environment.scheduler().nanoTime() - attempt.startNanos;
+        patience = took < config.dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
+        logOncePerOutage(attempt.url, cause);
+        if (cause instanceof RemovedMemberException removed) {
+            environment.reports().removed(removed);
+        }
+        peer.dialFailed(type, attempt.url, cause);
+        idle(pauseNanosAfter(attempt.url, cause));
+    }
+
+    private long pauseNanosAfter(URI url, RaftTransportException cause) {
+        if (!cause.isPermanent()) {
+            return backoff.nextNanos();
+        }
+        if (misdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
+            // The name may lead to the peer at any moment.
+            return config.redialMax().toNanos();
+        }
+        long refused = config.refusedRedial().toNanos();
+        return refused + Backoff.jitter(refused, environment.random());
+    }
+
+    /**
+     * Each reason is logged once until the stream has been open again, since reasons may take turns. The time that a dial was given
+     * changes from dial to dial, and is no news.
+     */
+    private void logOncePerOutage(URI url, RaftTransportException cause) {
+        String refusal = cause.getMessage();
+        String news = url + " " + MILLIS.matcher(refusal).replaceAll("");
+        if (loggedRefusals.size() < MAX_LOGGED_REFUSALS && loggedRefusals.add(news)) {
+            LOG.warn(
+                    "no {} stream to peer {}: {}; {}",
+                    type.label(),
+                    peer.id(),
+                    refusal,
+                    cause.isPermanent() ? "dialling again after a pause" : "dialling again");
+        }
+    }
+
+    private void idle(long redialNanos) {
+        current = null;
+        if (byItself && !closed) {
+            redial = after(redialNanos, this::dial);
+        } else if (wanted) {
+            dial();
+        }
+    }
+
+    /** Whether the last dial reached another server than the peer. Any thread. */
+    boolean isMisdirected() {
+        return misdirected;
+    }
+
+    private List<String> namesAt(URI url) {
+        return config.tls()
+                .map(tls -> tls.binding().namesOf(peer.id(), List.of(url)))
+                .orElse(List.of());
+    }
+
+    /** Closes the stream if it was dialled at a URL, or checked by a name, that is no longer the peer's. */
+    void closeIfMoved() {
+        if (current != null
+                && !(peer.urls().urls().contains(current.url)
+                        && namesAt(current.url).equals(current.names))) {
+            current.close(
+                    new PeerUnreachableException("the server at " + current.url + " is no longer peer " + peer.id()));
+        }
+    }
+
+    /** Closes the stream that is open or being dialled, and gives up a dial that waits for its end. */
+    void abandon(Throwable cause) {
+        if (wanted && !byItself) {
+            // The coupler is told the outcome of every dial.
+            peer.dialAbandoned(type, new PeerUnreachableException("given up before it was dialled: " + cause));
+        }
+        wanted = false;
+        if (current != null) {
+            current.close(cause);
+        }
+    }
+
+    /** Closes the stream, and dials no more. */
+    void close(Throwable cause) {
+        closed = true;
+        redial.cancel();
+        Attempt successor = current == null ? null : current.successor;
+        abandon(cause);
+        if (successor != null) {
+            successor.close(cause);
+        }
+    }
+
+    // Renewal.
+
+    boolean isRenewing() {
+        return renewing;
+    }
+
+    /**
+     * Opens the stream again if it began with other certificates than new connections do.
+     *
+     * @param within after a random part of this time
+     * @return whether it will be opened again
+     */
+    boolean renewIfOutdated(Duration within) {
+        if (renewing || outdated() == null) {
+            return false;
+        }
+        renewing = true;
+        after(environment.random().nextLong(within.toNanos() + 1), this::renew);
+        return true;
+    }
+
+    /** The stream that is open and has to be renewed; null if there is none. */
+    private @Nullable Attempt outdated() {
+        if (closed || current == null || !current.isOpen || current.isFinished || current.successor != null) {
+            return null;
+        }
+        Optional<Object> now = connector.certificates(peer.urls().pick());
+        return current.isNearKeyLimit || (now.isPresent() && !now.equals(current.certificates)) ? current : null;
+    }
+
+    private void renew() {
+        Attempt old = outdated();
+        if (old == null) {
+            // It has ended, and is dialled with the new certificates anyway.
+            renewing = false;
+        } else if (peer.dialect() == Dialect.PUSH) {
+            connector.verifyCertificates(
+                    peer.urls().pick(),
+                    refusal -> old.post(() -> refusal.ifPresentOrElse(this::notRenewed, () -> {
+                        old.isFinished = true;
+                        Objects.requireNonNull(old.stream).finish();
+                    })));
+        } else {
+            Attempt next = new Attempt();
+            old.successor = next;
+            next.open();
+        }
+    }
+
+    private void notRenewed(RaftTransportException cause) {
+        renewing = false;
+        long suppressed = notRenewedLog.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "the {} stream with peer {} keeps its old certificates: {}; {} more since the last such line",
+                    type.label(),
+                    peer.id(),
+                    cause.getMessage(),
+                    suppressed);
+        }
+    }
+
+    /** Finishes the stream that the peer has dialled, once this member's own stream shows that both accept newer certificates. */
+    void renewServedIfOutdated() {
+        boolean isServed = peer.dialect() == Dialect.ETCD && peer.isAttached(type);
+        if (!isServed
+                || acceptedCertificates.isEmpty()
+                || acceptedCertificates.equals(firstCertificates)
+                || acceptedCertificates.equals(servedCertificates)) {
+            return;
+        }
+        servedCertificates = acceptedCertificates;
+        // Other readers replace the stream themselves. A relay does not wait for that: it would close both halves.
+        if (peer.isReadByEtcd(type) || !byItself) {
+            LOG.info(
+                    "ending the {} stream to peer {}, so that it dials again with {}",
+                    type.label(),
+                    peer.id(),
+                    acceptedCertificates.get());
+            peer.finishStream(type);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package dev.rafthttp.internal.stats;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The listeners of a transport. Passes each event to all of them, and keeps what they throw from the transport. Any thread. */
+public final class Listeners {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
+
+    private final List<TransportListener> all;
+    private final LogLimiter log;
+
+    public Listeners(List<? extends TransportListener> all, Clock clock) {
+        this.all = List.copyOf(all);
+        this.log = new LogLimiter(clock::nanoTime);
+    }
+
+    /** Asks each listener for its listener of a peer. */
+    OfPeer forPeer(MemberId id) {
+        List<PeerListener> found = new ArrayList<>();
+        all.forEach(
+                each -> guarded(() -> found.add(Objects.requireNonNull(each.forPeer(id), "forPeer returned null"))));
+        return new OfPeer(found.toArray(PeerListener[]::new));
+    }
+
+    /** A message to a member that is not a peer was dropped. */
+    public void droppedForUnknown(MemberId id, MessageType type) {
+        all.forEach(each -> guarded(() -> each.forUnknown(id).dropped(Lane.of(type), type, DropReason.UNKNOWN_PEER)));
+    }
+
+    /** As {@link TransportListener#exchangeFailed}. */
+    public void exchangeFailed() {
+        all.forEach(each -> guarded(each::exchangeFailed));
+    }
+
+    private void guarded(Runnable call) {
+        try {
+            call.run();
+        } catch (RuntimeException | Error e) {
+            failed(e);
+        }
+    }
+
+    private void failed(Throwable failure) {
+        long suppressed = log.acquire();
+        if (suppressed >= 0) {
+            LOG.error("a listener failed to take an event; {} more since the last such line", suppressed, failure);
+        }
+    }
+
+    /** The listeners of one peer. */
+    final class OfPeer {
+
+        private final PeerListener[] listeners;
+
+        private OfPeer(PeerListener[] listeners) {
+            this.listeners = listeners;
+        }
+
+        void tell(Consumer<PeerListener> event) {
+            for (PeerListener each : listeners) {
+                guarded(() -> event.accept(each));
+            }
+        }
+
+        /** For the message path, where no lambda may be allocated. */
+        void tellMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
+            for (PeerListener each : listeners) {
+                try {
+                    if (direction == Direction.OUTBOUND) {
+                        each.sent(lane, type, messages, bytes);
+                    } else {
+                        each.received(lane, type, messages, bytes);
+                    }
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.rafthttp.internal.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class AcknowledgementReaderTest {
+    private static final List<Long> NUMBERS = List.of(0L, 1L, 0x0102_0304_0506_0708L, 0xFFFF_FFFF_FFFF_FFFFL);
+
+    private final List<Long> read = new ArrayList<>();
+    private final AcknowledgementReader reader = new AcknowledgementReader(false, ack -> read.add(ack.delivered()));
+
+    @Test
+    void shouldReadEveryNumberWhenCutAtAnyByte() {
+        byte[] bytes = bytes();
+        for (int cut = 0; cut <= bytes.length; cut++) {
+            read.clear();
+            reader.read(ByteBuffer.wrap(bytes, 0, cut));
+            assertThat(read).as("before the cut at %d", cut).isEqualTo(NUMBERS.subList(0, cut / Long.BYTES));
+            reader.read(ByteBuffer.wrap(bytes, cut, bytes.length - cut));
+            assertThat(read).as("after the cut at %d", cut).isEqualTo(NUMBERS);
+        }
+    }
+
+    @Test
+    void shouldReadEveryNumberWhenBytesComeOneByOne() {
+        for (byte each : bytes()) {
+            reader.read(ByteBuffer.wrap(new byte[] {each}));
+        }
+
+        assertThat(read).isEqualTo(NUMBERS);
+    }
+
+    @Test
+    void shouldConsumeItsInputWhenItEndsWithinANumber() {
+        ByteBuffer in = ByteBuffer.wrap(bytes(), 0, 11);
+
+        reader.read(in);
+
+        assertThat(in.hasRemaining()).isFalse();
+    }
+
+    @Test
+    void shouldReadThreeNumbersAtATimeWhenAcknowledgementsAreFull() {
+        ByteBuffer bytes = ByteBuffer.allocate(6 * Long.BYTES);
+        LongStream.of(1, 2, 3, 4, 5, -1).forEach(bytes::putLong);
+        for (int cut = 0; cut <= bytes.capacity(); cut++) {
+            List<Acknowledgement> acks = new ArrayList<>();
+            AcknowledgementReader full = new AcknowledgementReader(true, acks::add);
+
+            full.read(bytes.slice(0, cut));
+            assertThat(acks).hasSize(cut / (3 * Long.BYTES));
+            full.read(bytes.slice(cut, bytes.capacity() - cut));
+
+            assertThat(acks).containsExactly(new Acknowledgement(1, 2, 3), new Acknowledgement(4, 5, -1));
+        }
+    }
+
+    private static byte[] bytes() {
+        ByteBuffer bytes = ByteBuffer.allocate(NUMBERS.size() * Long.BYTES);
+        NUMBERS.forEach(bytes::putLong);
+        return bytes.array();
+    }
+}

@@ -1,0 +1,63 @@
+package dev.rafthttp.internal.stats;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.RecordingListener;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.testkit.LogLines;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ListenersTest {
+    private static final MemberId PEER = new MemberId(2);
+
+    private final RecordingListener recording = new RecordingListener();
+
+    private Listeners after(TransportListener first) {
+        return new Listeners(List.of(first, recording), new VirtualScheduler());
+    }
+
+    @Test
+    void shouldTellTheOthersAndLogOnceWhenAListenerThrows() {
+        PeerListener throwing = (PeerListener) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {PeerListener.class}, (proxy, method, arguments) -> {
+                    throw new IllegalStateException("broken");
+                });
+        Listeners listeners = after(id -> throwing);
+        try (LogLines log = LogLines.of(Listeners.class)) {
+            Listeners.OfPeer peer = listeners.forPeer(PEER);
+            peer.tell(PeerListener::unreachable);
+            peer.tellMessages(Direction.OUTBOUND, Lane.MSGAPP, MessageType.MsgApp, 2, 10);
+            peer.tellMessages(Direction.INBOUND, Lane.MSGAPP, MessageType.MsgApp, 3, 10);
+            listeners.droppedForUnknown(PEER, MessageType.MsgApp);
+
+            assertThat(log.all()).hasSize(1);
+        }
+        assertThat(recording.count("unreachable")).isEqualTo(1);
+        assertThat(recording.count("sent", Lane.MSGAPP, MessageType.MsgApp)).isEqualTo(2);
+        assertThat(recording.count("received", Lane.MSGAPP, MessageType.MsgApp)).isEqualTo(3);
+        assertThat(recording.count("dropped", Lane.MSGAPP, MessageType.MsgApp, DropReason.UNKNOWN_PEER))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void shouldLeaveAListenerOutWhenItThrowsAtANewPeer() {
+        Listeners listeners = after(id -> {
+            throw new IllegalStateException("broken");
+        });
+        try (LogLines log = LogLines.of(Listeners.class)) {
+            listeners.forPeer(PEER).tell(PeerListener::unreachable);
+
+            assertThat(log.all()).hasSize(1);
+        }
+        assertThat(recording.count("unreachable")).isEqualTo(1);
+    }
+}

@@ -1,0 +1,196 @@
+package dev.rafthttp.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestMessages;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A user's executor, scheduler and {@link SSLContext}, through the public API. Member 1 sends to member 2. */
+class InjectionTest {
+    private static final MemberId ONE = new MemberId(1);
+    private static final MemberId TWO = new MemberId(2);
+    private static final ClusterId CLUSTER = new ClusterId(0xcafe);
+
+    private final TestCa ca = new TestCa("injected");
+    private final RecordingCallback sender = new RecordingCallback();
+    private final RecordingCallback receiver = new RecordingCallback();
+    private final List<JettyRaftTransport> transports = new ArrayList<>();
+
+    @AfterEach
+    void close() {
+        transports.forEach(JettyRaftTransport::close);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Dialect.class)
+    void shouldRunOnTheUsersThreadsAndLeaveThemIdleWhenClosed(Dialect dialect) throws Exception {
+        ThreadPoolExecutor executor = (ThreadPoolExecutor) Executors.newCachedThreadPool();
+        ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
+        scheduler.setRemoveOnCancelPolicy(true);
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        try {
+            UnaryOperator<JettyRaftTransport.Builder> injected =
+                    builder -> builder.executor(executor).scheduler(scheduler).peerDialect(dialect);
+            connect(injected, injected);
+            assertDelivered();
+            await().until(() -> scheduler.getCompletedTaskCount() > 0
+                    && transports.stream().allMatch(each -> each.activePeers() == 1));
+
+            assertThat(threadsSince(before)).noneMatch(name -> name.startsWith("rafthttp-"));
+
+            close();
+
+            await().pollInSameThread().untilAsserted(() -> {
+                assertThat(executor.getActiveCount()).isZero();
+                assertThat(scheduler.getQueue()).isEmpty();
+                assertThat(threadsSince(before)).allMatch(name -> name.startsWith("pool-"));
+            });
+            assertThat(executor.submit(() -> "runs").get()).isEqualTo("runs");
+            assertThat(scheduler
+                            .schedule(() -> "runs", 1, TimeUnit.MILLISECONDS)
+                            .get())
+                    .isEqualTo("runs");
+        } finally {
+            close();
+            executor.shutdownNow();
+            scheduler.shutdownNow();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDeliverWhenBothHaveTrustedCertificates(boolean clientCertAuth) throws Exception {
+        connect(tls(context(ca, "127.0.0.1"), clientCertAuth), tls(context(ca, "127.0.0.1"), clientCertAuth));
+
+        assertThat(transports.get(1).urls()).extracting(URI::getScheme).containsExactly("https");
+        assertDelivered();
+    }
+
+    @Test
+    void shouldDeliverWhenTheClientNeedsNoCertificate() throws Exception {
+        connect(tls(context(ca), false), tls(context(ca, "127.0.0.1"), false));
+
+        assertDelivered();
+    }
+
+    @Test
+    void shouldRefuseAClientWhenItHasNoCertificate() throws Exception {
+        connect(tls(context(ca), false), tls(context(ca, "127.0.0.1"), true));
+
+        assertRefused();
+    }
+
+    @Test
+    void shouldRefuseAClientWhenItsCertificateIsNotTrusted() throws Exception {
+        // The same name, so that the client offers the certificate.
+        connect(tls(context(new TestCa("injected"), "127.0.0.1"), false), tls(context(ca, "127.0.0.1"), true));
+
+        assertRefused();
+    }
+
+    @Test
+    void shouldRefuseAServerWhenItsCertificateIsForAnotherHost() throws Exception {
+        connect(tls(context(ca, "127.0.0.1"), false), tls(context(ca, "other.example"), false));
+
+        assertRefused();
+    }
+
+    @Test
+    void shouldFailToBuildWhenFilesAndAContextAreSet(@TempDir Path folder) throws Exception {
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(ONE, CLUSTER)
+                .tls(ca.mutual(folder, "one", "127.0.0.1"))
+                .sslContext(context(ca), false);
+
+        assertThatThrownBy(() -> builder.build(sender))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("both the files of peer TLS and an SSLContext are set");
+    }
+
+    private void connect(
+            UnaryOperator<JettyRaftTransport.Builder> ofOne, UnaryOperator<JettyRaftTransport.Builder> ofTwo) {
+        transports.add(ofOne.apply(JettyRaftTransport.builder(ONE, CLUSTER))
+                .listen("127.0.0.1", 0)
+                .build(sender));
+        transports.add(ofTwo.apply(JettyRaftTransport.builder(TWO, CLUSTER))
+                .listen("127.0.0.1", 0)
+                .build(receiver));
+        transports.forEach(JettyRaftTransport::start);
+        transports.get(1).addPeer(ONE, transports.get(0).urls());
+        transports.get(0).addPeer(TWO, transports.get(1).urls());
+    }
+
+    private void assertDelivered() {
+        await().until(() -> {
+            transports.get(0).send(TestMessages.heartbeat(1));
+            return !receiver.processed().isEmpty();
+        });
+    }
+
+    private void assertRefused() {
+        await().until(() -> {
+            transports.get(0).send(TestMessages.heartbeat(1));
+            return sender.unreachable().contains(TWO);
+        });
+        assertThat(transports.get(0).activeSince(TWO)).isEmpty();
+        assertThat(receiver.processed()).isEmpty();
+    }
+
+    private static List<String> threadsSince(Set<Thread> before) {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> !before.contains(thread))
+                .map(Thread::getName)
+                .toList();
+    }
+
+    private static UnaryOperator<JettyRaftTransport.Builder> tls(SSLContext context, boolean clientCertAuth) {
+        return builder -> builder.sslContext(context, clientCertAuth);
+    }
+
+    /** Trusts the test's CA. Has a certificate of the issuer if there are hosts. */
+    private SSLContext context(TestCa issuer, String... hosts) throws Exception {
+        char[] password = "secret".toCharArray();
+        KeyStore own = KeyStore.getInstance("JKS");
+        own.load(null, null);
+        if (hosts.length > 0) {
+            TestCa.Issued issued = issuer.issue("member", hosts);
+            own.setKeyEntry("own", issued.key(), password, new Certificate[] {issued.certificate()});
+        }
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(own, password);
+        KeyStore trusted = KeyStore.getInstance("JKS");
+        trusted.load(null, null);
+        trusted.setCertificateEntry("ca", ca.certificate());
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(trusted);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+        return context;
+    }
+}
