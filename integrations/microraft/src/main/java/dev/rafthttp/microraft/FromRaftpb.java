@@ -139,7 +139,9 @@ final class FromRaftpb {
         MessageContext context = MessageContext.parseFrom(message.getContext());
         SnapshotOffer offer = context.getOffer();
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        RaftGroupMembersView groupMembers = groupMembers(metadata.getConfState(), offer.getGroupMembersLogIndex());
+        Endpoints endpoints = new Endpoints(offer.getUrlsList());
+        RaftGroupMembersView groupMembers =
+                groupMembers(metadata.getConfState(), endpoints, offer.getGroupMembersLogIndex());
         return models.createInstallSnapshotRequestBuilder()
                 .setGroupId(groupId)
                 .setSender(from)
@@ -149,7 +151,7 @@ final class FromRaftpb {
                 .setSnapshotIndex(metadata.getIndex())
                 .setTotalSnapshotChunkCount(offer.getTotalChunks())
                 .setSnapshotChunk(chunk(message, offer, groupMembers))
-                .setSnapshottedMembers(MemberEndpoint.of(offer.getSnapshottedMembersList()))
+                .setSnapshottedMembers(endpoints.get(offer.getSnapshottedMembersList()))
                 .setGroupMembersView(groupMembers)
                 .setQuerySequenceNumber(context.getQuerySequenceNumber())
                 .setFlowControlSequenceNumber(context.getFlowControlSequenceNumber())
@@ -172,10 +174,10 @@ final class FromRaftpb {
                 .build();
     }
 
-    private RaftGroupMembersView groupMembers(ConfState confState, long logIndex) {
-        List<RaftEndpoint> voting = MemberEndpoint.of(confState.getVotersList());
+    private RaftGroupMembersView groupMembers(ConfState confState, Endpoints endpoints, long logIndex) {
+        List<RaftEndpoint> voting = endpoints.get(confState.getVotersList());
         Set<RaftEndpoint> members = new LinkedHashSet<>(voting);
-        members.addAll(MemberEndpoint.of(confState.getLearnersList()));
+        members.addAll(endpoints.get(confState.getLearnersList()));
         return models.createRaftGroupMembersViewBuilder()
                 .setLogIndex(logIndex)
                 .setMembers(members)

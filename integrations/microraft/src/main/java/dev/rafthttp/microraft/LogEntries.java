@@ -77,12 +77,14 @@ final class LogEntries {
                         })
                 .addAllMembers(MemberEndpoint.idsOf(update.getMembers()))
                 .addAllVotingMembers(MemberEndpoint.idsOf(update.getVotingMembers()))
+                .addAllUrls(Endpoints.urlsOf(update.getMembers()))
                 .build();
     }
 
-    private UpdateRaftGroupMembersOp fromProto(GroupMembersUpdate update) {
+    private UpdateRaftGroupMembersOp fromProto(GroupMembersUpdate update) throws IOException {
+        Endpoints endpoints = new Endpoints(update.getUrlsList());
         return models.createUpdateRaftGroupMembersOpBuilder()
-                .setEndpoint(MemberEndpoint.of(update.getMember()))
+                .setEndpoint(endpoints.get(update.getMember()))
                 .setMode(
                         switch (update.getMode()) {
                             case ADD_LEARNER -> MembershipChangeMode.ADD_LEARNER;
@@ -92,8 +94,8 @@ final class LogEntries {
                                 throw new IllegalArgumentException(
                                         "group members update has mode " + update.getModeValue() + ", expected 1 to 3");
                         })
-                .setMembers(MemberEndpoint.of(update.getMembersList()))
-                .setVotingMembers(MemberEndpoint.of(update.getVotingMembersList()))
+                .setMembers(endpoints.get(update.getMembersList()))
+                .setVotingMembers(endpoints.get(update.getVotingMembersList()))
                 .build();
     }
 }

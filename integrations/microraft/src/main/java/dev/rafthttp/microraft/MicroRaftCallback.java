@@ -10,6 +10,7 @@ import io.microraft.RaftNode;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,7 @@ public final class MicroRaftCallback implements RaftCallback {
     private final RaftpbMapping mapping;
     private final Rejections rejections;
     private final Consumer<RemovedMemberException> removed;
+    private final Predicate<MemberId> isRemoved;
     private volatile @Nullable RaftNode node;
 
     /**
@@ -34,6 +36,15 @@ public final class MicroRaftCallback implements RaftCallback {
      *     on a thread of the transport
      */
     public MicroRaftCallback(MemberId member, RaftpbMapping mapping, Consumer<RemovedMemberException> removed) {
+        this(member, mapping, removed, id -> false);
+    }
+
+    MicroRaftCallback(
+            MemberId member,
+            RaftpbMapping mapping,
+            Consumer<RemovedMemberException> removed,
+            Predicate<MemberId> isRemoved) {
+        this.isRemoved = isRemoved;
         this.member = member;
         this.mapping = mapping;
         this.rejections = new Rejections(mapping);
@@ -63,10 +74,10 @@ public final class MicroRaftCallback implements RaftCallback {
         return TAKEN;
     }
 
-    /** Always false, because MicroRaft does not tell which members have been removed. */
+    /** False, except in a {@link MicroRaftMember}: MicroRaft does not remember the members that have been removed. */
     @Override
     public boolean isIdRemoved(MemberId id) {
-        return false;
+        return isRemoved.test(id);
     }
 
     /** Only logs, because MicroRaft itself notices missing responses. */

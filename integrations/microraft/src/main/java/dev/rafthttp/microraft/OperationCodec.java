@@ -9,6 +9,11 @@ import java.io.IOException;
  */
 public interface OperationCodec {
 
+    /** For a state machine whose operations and chunks are strings. */
+    static OperationCodec strings() {
+        return new StringOperations();
+    }
+
     /**
      * Converts an operation into the data of an entry. The data may be empty, as in etcd's empty entry.
      *

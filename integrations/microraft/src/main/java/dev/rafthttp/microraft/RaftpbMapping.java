@@ -1,11 +1,14 @@
 package dev.rafthttp.microraft;
 
+import com.google.protobuf.ByteString;
+import dev.rafthttp.microraft.proto.GroupMembers;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.message.RaftMessage;
 import java.io.IOException;
 
@@ -34,9 +37,11 @@ import java.io.IOException;
  * </table>
  *
  * <p>Everything that only MicroRaft has, such as sequence numbers, is in the message's context, as a
- * {@link MessageContext}. All endpoints must be {@link MemberEndpoint}s. Immutable.
+ * {@link MessageContext}. All endpoints must be {@link MemberEndpoint}s. Their URLs are sent with each
+ * change of the members and with each snapshot. Immutable.
  */
 public final class RaftpbMapping {
+    private final RaftModelFactory models;
     private final LogEntries entries;
     private final ToRaftpb toRaftpb;
     private final FromRaftpb fromRaftpb;
@@ -49,6 +54,7 @@ public final class RaftpbMapping {
      * @param operations converts the content of entries and chunks
      */
     public RaftpbMapping(Object groupId, RaftModelFactory models, OperationCodec operations) {
+        this.models = models;
         entries = new LogEntries(models, operations);
         toRaftpb = new ToRaftpb(groupId, entries, operations);
         fromRaftpb = new FromRaftpb(groupId, models, entries, operations);
@@ -92,5 +98,31 @@ public final class RaftpbMapping {
      */
     public LogEntry read(Entry entry) throws IOException {
         return entries.read(entry);
+    }
+
+    /** Converts members, with their URLs, for a store: the initial members, and those of a snapshot. */
+    public ByteString writeMembers(RaftGroupMembersView members) {
+        return GroupMembers.newBuilder()
+                .setLogIndex(members.getLogIndex())
+                .addAllMembers(MemberEndpoint.idsOf(members.getMembers()))
+                .addAllVotingMembers(MemberEndpoint.idsOf(members.getVotingMembers()))
+                .addAllUrls(Endpoints.urlsOf(members.getMembers()))
+                .build()
+                .toByteString();
+    }
+
+    /**
+     * The inverse of {@link #writeMembers}.
+     *
+     * @throws IOException if the bytes are corrupt
+     */
+    public RaftGroupMembersView readMembers(ByteString bytes) throws IOException {
+        GroupMembers members = GroupMembers.parseFrom(bytes);
+        Endpoints endpoints = new Endpoints(members.getUrlsList());
+        return models.createRaftGroupMembersViewBuilder()
+                .setLogIndex(members.getLogIndex())
+                .setMembers(endpoints.get(members.getMembersList()))
+                .setVotingMembers(endpoints.get(members.getVotingMembersList()))
+                .build();
     }
 }

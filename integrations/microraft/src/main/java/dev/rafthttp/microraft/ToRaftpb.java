@@ -26,6 +26,7 @@ import io.microraft.model.message.VoteRequest;
 import io.microraft.model.message.VoteResponse;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Converts MicroRaft's messages into raftpb's, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
@@ -90,7 +91,10 @@ final class ToRaftpb {
                 .setSenderLeader(install.isSenderLeader())
                 .setTotalChunks(install.getTotalSnapshotChunkCount())
                 .addAllSnapshottedMembers(MemberEndpoint.idsOf(install.getSnapshottedMembers()))
-                .setGroupMembersLogIndex(groupMembers.getLogIndex());
+                .setGroupMembersLogIndex(groupMembers.getLogIndex())
+                .addAllUrls(Endpoints.urlsOf(
+                        Stream.concat(groupMembers.getMembers().stream(), install.getSnapshottedMembers().stream())
+                                .toList()));
         Snapshot.Builder snapshot = Snapshot.newBuilder()
                 .setMetadata(SnapshotMetadata.newBuilder()
                         .setIndex(install.getSnapshotIndex())

@@ -1,0 +1,317 @@
+package dev.rafthttp.microraft;
+
+import static io.microraft.MembershipChangeMode.ADD_LEARNER;
+import static io.microraft.MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
+import static io.microraft.MembershipChangeMode.REMOVE_MEMBER;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.testkit.FreeUrls;
+import io.microraft.MembershipChangeMode;
+import io.microraft.RaftConfig;
+import io.microraft.RaftNode;
+import io.microraft.RaftNodeStatus;
+import io.microraft.model.RaftModelFactory;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.RaftGroupMembersView;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.log.SnapshotEntry;
+import io.microraft.model.persistence.RaftEndpointPersistentState;
+import io.microraft.model.persistence.RaftTermPersistentState;
+import io.microraft.persistence.NopRaftStore;
+import io.microraft.persistence.RestoredRaftState;
+import io.microraft.statemachine.StateMachine;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Groups whose members change, over real sockets. Nothing here adds or removes a peer. */
+class MicroRaftMemberTest {
+    private static final ClusterId CLUSTER = new ClusterId(0xcafe);
+    private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
+    private static final RaftpbMapping MAPPING = new RaftpbMapping(CLUSTER, MODELS, OperationCodec.strings());
+    private static final RaftConfig CONFIG = RaftConfig.newBuilder()
+            .setLeaderElectionTimeoutMillis(200)
+            .setLeaderHeartbeatPeriodSecs(1)
+            .setLeaderHeartbeatTimeoutSecs(2)
+            .setCommitCountToTakeSnapshot(50)
+            .build();
+
+    private final List<MemberEndpoint> endpoints = LongStream.rangeClosed(1, 5)
+            .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
+            .toList();
+    private final Map<Integer, MicroRaftMember> running = new TreeMap<>();
+    private final Map<Integer, Store> stores = new HashMap<>();
+
+    @AfterEach
+    void close() {
+        running.values().forEach(MicroRaftMember::close);
+    }
+
+    @Test
+    void shouldFollowTheMembersWhenOneJoinsLeadsAndOthersLeave() throws IOException {
+        start(1, 2, 3, 4);
+        change(endpoint(4), ADD_LEARNER);
+        assertAllConnected();
+
+        change(MemberEndpoint.of(4), ADD_OR_PROMOTE_TO_FOLLOWER);
+        lead(4);
+        assertAllConnected();
+
+        remove(1);
+        assertAllConnected();
+
+        remove(4);
+        assertAllConnected();
+    }
+
+    /** Member 3 is down while the leader is added, and member 5 was never told of it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldCatchUpWhenTheLeaderIsUnknown(boolean bySnapshot) throws IOException {
+        start(1, 2, 3, 4);
+        assertReplicatedTo(3);
+        stop(3);
+        change(endpoint(4), ADD_OR_PROMOTE_TO_FOLLOWER);
+        lead(4);
+        for (int i = 0; bySnapshot && i < 60; i++) {
+            onLeader(leader -> leader.replicate("x"));
+        }
+
+        start(3, 5);
+        change(endpoint(5), ADD_LEARNER);
+
+        assertAllConnected();
+        for (int id : List.of(3, 5)) {
+            assertThat(node(id).getReport().join().getResult().getLog().getInstallSnapshotCount() > 0)
+                    .isEqualTo(bySnapshot);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKnowAnAddedMemberWhenRestartedFromItsStore(boolean fromSnapshot) throws IOException {
+        start(1, 2, 3, 4);
+        change(endpoint(4), ADD_LEARNER);
+        assertReplicatedTo(3);
+        if (fromSnapshot) {
+            node(3).takeSnapshot().join();
+        }
+        List.of(1, 2, 3, 4).forEach(this::stop);
+
+        start(3);
+
+        assertThat(member(3).transport().status().peers())
+                .extracting(PeerStatus::urls)
+                .containsExactlyInAnyOrder(
+                        endpoint(1).urls(), endpoint(2).urls(), endpoint(4).urls());
+    }
+
+    @Test
+    void shouldRefuseAnEndpointWhenItsUrlIsMissingOrInvalid() {
+        assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2))))
+                .hasMessage("the endpoint of member 2 has no URL");
+        assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("it has no port");
+    }
+
+    private MemberEndpoint endpoint(int id) {
+        return endpoints.get(id - 1);
+    }
+
+    private MicroRaftMember member(int id) {
+        return Objects.requireNonNull(running.get(id));
+    }
+
+    private RaftNode node(int id) {
+        return member(id).node();
+    }
+
+    private void start(int... ids) throws IOException {
+        for (int id : ids) {
+            Store store = stores.computeIfAbsent(id, none -> new Store());
+            MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, endpoint(id), endpoints.subList(0, 3))
+                    .raft(raft -> raft.setConfig(CONFIG).setStore(store));
+            store.restore().ifPresent(builder::restoredState);
+            running.put(id, builder.build(new Stateless(), OperationCodec.strings()));
+            member(id).start();
+        }
+    }
+
+    private void stop(int id) {
+        member(id).close();
+        running.remove(id);
+    }
+
+    private static ConditionFactory eventually() {
+        return await().atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(20))
+                .pollInSameThread();
+    }
+
+    /** Repeats a call until a leader has completed it. */
+    private <T> T onLeader(Function<RaftNode, CompletableFuture<T>> call) {
+        return eventually()
+                .ignoreException(CompletionException.class)
+                .until(
+                        () -> running.values().stream()
+                                .map(MicroRaftMember::node)
+                                .filter(node -> node.getLocalEndpoint()
+                                        .equals(node.getTerm().getLeaderEndpoint()))
+                                .findAny()
+                                .map(leader -> call.apply(leader).join()),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private void change(MemberEndpoint member, MembershipChangeMode mode) {
+        onLeader(leader -> leader.changeMembership(
+                member, mode, leader.getCommittedMembers().getLogIndex()));
+    }
+
+    private void lead(int id) {
+        assertReplicatedTo(id);
+        eventually().until(() -> {
+            onLeader(leader -> leader.transferLeadership(endpoint(id)));
+            return endpoint(id).equals(node(id).getTerm().getLeaderEndpoint());
+        });
+    }
+
+    /** The member terminates without being told by the test. */
+    private void remove(int id) {
+        change(MemberEndpoint.of(id), REMOVE_MEMBER);
+        eventually().until(() -> node(id).getStatus() == RaftNodeStatus.TERMINATED);
+        stop(id);
+    }
+
+    private void assertReplicatedTo(int id) {
+        long index = onLeader(leader -> leader.replicate("x")).getCommitIndex();
+        node(id).waitFor(index, Duration.ofMinutes(1)).join();
+    }
+
+    /** Each member applies a new entry, and its peers are exactly the others, and active. */
+    private void assertAllConnected() {
+        running.forEach((id, member) -> {
+            assertReplicatedTo(id);
+            List<MemberId> others = running.keySet().stream()
+                    .filter(other -> !other.equals(id))
+                    .map(other -> endpoint(other).id())
+                    .toList();
+            eventually().untilAsserted(() -> {
+                assertThat(member.transport().status().peers())
+                        .noneMatch(PeerStatus::remote)
+                        .extracting(PeerStatus::id)
+                        .containsExactlyInAnyOrderElementsOf(others);
+                assertThat(member.transport().activePeers()).isEqualTo(others.size());
+            });
+        });
+    }
+
+    private static final class Stateless implements StateMachine {
+        @Override
+        public Object runOperation(long commitIndex, Object operation) {
+            return operation;
+        }
+
+        @Override
+        public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {
+            chunks.accept("state");
+        }
+
+        @Override
+        public void installSnapshot(long commitIndex, List<Object> chunks) {}
+
+        @Override
+        public Object getNewTermOperation() {
+            return "";
+        }
+    }
+
+    /** Keeps entries and members in the form of the mapping, as a store on a disk does. */
+    private static final class Store extends NopRaftStore {
+        private final NavigableMap<Long, Entry> entries = new TreeMap<>();
+        private ByteString initialMembers = ByteString.EMPTY;
+        private ByteString snapshotMembers = ByteString.EMPTY;
+        private RaftTermPersistentState term =
+                MODELS.createRaftTermPersistentStateBuilder().build();
+        private @Nullable RaftEndpointPersistentState endpoint;
+        private @Nullable SnapshotChunk chunk;
+
+        Optional<RestoredRaftState> restore() throws IOException {
+            if (endpoint == null) {
+                return Optional.empty();
+            }
+            SnapshotEntry snapshot = chunk == null
+                    ? null
+                    : MODELS.createSnapshotEntryBuilder()
+                            .setIndex(chunk.getIndex())
+                            .setTerm(chunk.getTerm())
+                            .setSnapshotChunks(List.of(chunk))
+                            .setGroupMembersView(MAPPING.readMembers(snapshotMembers))
+                            .build();
+            List<LogEntry> log = new ArrayList<>();
+            for (Entry entry : entries.tailMap(snapshot == null ? 0 : snapshot.getIndex(), false)
+                    .values()) {
+                log.add(MAPPING.read(entry));
+            }
+            return Optional.of(
+                    new RestoredRaftState(endpoint, MAPPING.readMembers(initialMembers), term, snapshot, log));
+        }
+
+        @Override
+        public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState state) {
+            endpoint = state;
+        }
+
+        @Override
+        public void persistAndFlushInitialGroupMembers(RaftGroupMembersView members) {
+            initialMembers = MAPPING.writeMembers(members);
+        }
+
+        @Override
+        public void persistAndFlushTerm(RaftTermPersistentState state) {
+            term = state;
+        }
+
+        @Override
+        public void persistLogEntries(List<LogEntry> appended) {
+            appended.forEach(entry -> entries.put(entry.getIndex(), MAPPING.write(entry)));
+        }
+
+        @Override
+        public void persistSnapshotChunk(SnapshotChunk only) {
+            chunk = only;
+            snapshotMembers = MAPPING.writeMembers(only.getGroupMembersView());
+        }
+
+        @Override
+        public void truncateLogEntriesFrom(long index) {
+            entries.tailMap(index, true).clear();
+        }
+    }
+}

@@ -1,0 +1,16 @@
+package example;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.rafthttp.microraft.MemberEndpoint;
+import io.microraft.RaftEndpoint;
+import org.junit.jupiter.api.Test;
+
+class MicroRaftTest {
+    @Test
+    void shouldHaveMicroRaftAndTheTransportWhenOnlyTheAdapterIsADependency() throws Exception {
+        RaftEndpoint endpoint = MemberEndpoint.of(1, "http://127.0.0.1:2380");
+        assertEquals("1", endpoint.getId().toString());
+        TwoMembers.exchangeMessages();
+    }
+}
