@@ -70,6 +70,7 @@
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <lincheck.version>3.7</lincheck.version>
     <archunit.version>1.5.0</archunit.version>
     <json-schema.version>1.5.7</json-schema.version>
     <gson.version>2.13.2</gson.version>

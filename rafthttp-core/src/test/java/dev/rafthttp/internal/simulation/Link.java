@@ -1,0 +1,205 @@
+package dev.rafthttp.internal.simulation;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Dialers;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** One real {@link Peer}, from when it is added until it is removed, and the account of everything that was sent through it. */
+final class Link implements PeerListener {
+
+    final Member owner;
+    final MemberId to;
+    final Peer peer;
+    final Dialers dialers;
+    private final World world;
+    private final Checker checker;
+
+    /** Messages that the peer has been given. */
+    private long offered;
+
+    private long dropped;
+    private long refusedPosts;
+    private long openStreams;
+    private boolean waitsForSpace;
+    private boolean hasDoubts;
+
+    /** Without proposals, which a receiver confirms while they still wait for its Raft. */
+    private long unexplained;
+
+    Link(World world, Network network, Checker checker, Member owner, MemberId to, Dialect dialect) {
+        this.world = world;
+        this.checker = checker;
+        this.owner = owner;
+        this.to = to;
+        PeerEnvironment environment = owner.environment(id -> this);
+        this.peer = new Peer(
+                environment,
+                to,
+                List.of(URI.create("http://10.0.0." + to + ":2380")),
+                dialect,
+                false,
+                network.poster(owner, to));
+        this.dialers = new Dialers(environment, network.connector(owner, peer), peer);
+    }
+
+    /** Sends a message, or queues it for the next flush. */
+    void send(Message message, boolean flush) {
+        offered(message);
+        if (flush) {
+            peer.send(message);
+        } else {
+            peer.enqueue(message);
+        }
+    }
+
+    /** As a relay sends: one message at a time, which waits while the queue is full. */
+    void sendWithBackpressure(Supplier<Message> next) {
+        if (!waitsForSpace) {
+            waitsForSpace = true;
+            Message message = next.get();
+            peer.sendWithBackpressure(message).thenRun(() -> {
+                waitsForSpace = false;
+                offered(message);
+            });
+        }
+    }
+
+    private void offered(Message message) {
+        offered++;
+        unexplained += message.getType() == MessageType.MsgProp ? 0 : 1;
+        checker.changed(this);
+    }
+
+    /** The receiver's Raft has been given a message. */
+    void arrived(Message message) {
+        unexplained -= message.getType() == MessageType.MsgProp ? 0 : 1;
+    }
+
+    void forgetDoubts() {
+        hasDoubts = false;
+    }
+
+    /** In etcd's dialect, a message that is half written when its stream is renewed is in doubt. Nothing else may be without a fault. */
+    boolean mayHaveLost() {
+        return hasDoubts && peer.dialect() == Dialect.ETCD;
+    }
+
+    void close() {
+        peer.close();
+        dialers.close(new PeerUnreachableException("removed"));
+    }
+
+    @Override
+    public void sent(Lane lane, MessageType type, int messages, long bytes) {
+        checker.changed(this);
+        owner.interleave();
+    }
+
+    @Override
+    public void dropped(Lane lane, MessageType type, DropReason reason) {
+        dropped++;
+        refusedPosts += reason == DropReason.REFUSED ? 1 : 0;
+        unexplained -= type == MessageType.MsgProp ? 0 : 1;
+        checker.saw(reason.label());
+        checker.changed(this);
+    }
+
+    @Override
+    public void droppedReceived(Lane lane, MessageType type, DropReason reason) {
+        checker.saw("received, " + reason.label());
+    }
+
+    @Override
+    public void inDoubt(Lane lane, long messages) {
+        hasDoubts = true;
+        checker.saw("in doubt on " + lane.label());
+        checker.changed(this);
+    }
+
+    @Override
+    public void streamOpened(StreamType type, Direction direction) {
+        openStreams += direction == Direction.OUTBOUND ? 1 : 0;
+        owner.interleave();
+    }
+
+    @Override
+    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+        openStreams -= direction == Direction.OUTBOUND ? 1 : 0;
+        checker.saw((cause instanceof Reopening ? "renewed " : "lost ") + direction + " " + peer.dialect());
+        owner.interleave();
+    }
+
+    /** What holds after every step: each message is in exactly one place, and no queue is above its bounds. */
+    void check() {
+        Map<Lane, LaneStatus> lanes = peer.status().lanes();
+        long accounted = dropped - refusedPosts;
+        for (Lane lane : Lane.values()) {
+            LaneStatus status = Objects.requireNonNull(lanes.get(lane));
+            accounted += status.queuedMessages() + status.sent();
+            int maxMessages = lane == Lane.PIPELINE ? owner.config.pipelineQueue() : owner.config.queueMessages();
+            require(
+                    status.queuedMessages() <= maxMessages && status.queuedBytes() <= owner.config.queueBytes(),
+                    "a queue is above its bounds");
+            require(
+                    status.delivered() + status.inDoubt() <= status.sent(),
+                    "more is delivered or in doubt than was sent");
+        }
+        long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).underWay();
+        require(posts <= owner.config.pipelineInFlight(), "too many posts are in flight");
+        // A post that has left the queue counts as sent only when it has a connection.
+        require(accounted <= offered && offered - accounted <= posts, "offered is not queued + sent + dropped");
+        require(openStreams >= 0 && openStreams <= 2, "listeners have not been told of each stream once");
+    }
+
+    /** Whether all streams are open, and no message waits. */
+    boolean isIdle() {
+        return Stream.of(StreamType.values())
+                        .allMatch(type -> peer.isAttached(type) && peer.hasStream(type, Direction.INBOUND))
+                && peer.status().lanes().values().stream().allMatch(lane -> lane.queuedMessages() == 0);
+    }
+
+    /** What holds when the link is closed and everything has ended. */
+    void checkClosed() {
+        check();
+        long sent = 0;
+        long settled = refusedPosts;
+        long inDoubt = 0;
+        for (LaneStatus lane : peer.status().lanes().values()) {
+            require(lane.queuedMessages() == 0 && lane.underWay() == 0, "messages are left");
+            sent += lane.sent();
+            settled += lane.delivered() + lane.inDoubt();
+            inDoubt += lane.inDoubt();
+        }
+        require(openStreams == 0 && !waitsForSpace, "a stream or a sender is left");
+        // etcd's dialect confirms nothing, so what is lost on its streams is not counted.
+        if (peer.dialect() == Dialect.PUSH) {
+            require(sent == settled, "sent is not delivered + refused + in doubt");
+            require(unexplained <= inDoubt, "a message is lost that is neither dropped nor in doubt");
+        }
+    }
+
+    private void require(boolean holds, String otherwise) {
+        world.require(
+                holds,
+                () -> otherwise + ": " + offered + " offered and " + dropped + " dropped by member " + owner.id
+                        + " for " + peer.status());
+    }
+}

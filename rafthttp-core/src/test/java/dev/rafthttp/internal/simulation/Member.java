@@ -1,0 +1,159 @@
+package dev.rafthttp.internal.simulation;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.WriteScheduler;
+import dev.rafthttp.internal.stats.Listeners;
+import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** One process of a member, from its start until it ends: its links, and a Raft node that is slow at times. */
+final class Member implements RaftCallback {
+
+    final MemberId id;
+    final World.Host host;
+    final TransportConfig config;
+    final MemoryBudget received;
+
+    /** Stands for the files of TLS. */
+    int certificates;
+
+    private final World world;
+    private final Checker checker;
+    private final RaftReports reports;
+    private final WriteScheduler writes;
+    private final Map<MemberId, Link> links = new TreeMap<>();
+    private boolean running = true;
+    private long slowUntil;
+    private boolean holdsOnlyProposals;
+    private @Nullable Lane reading;
+    private boolean interleaves;
+
+    Member(World world, Checker checker, TransportConfig config) {
+        this.world = world;
+        this.checker = checker;
+        this.config = config;
+        this.id = config.memberId();
+        this.host = world.new Host();
+        this.received = new MemoryBudget(world.anyOf(List.of(256 << 10, 8 << 20)));
+        this.reports = new RaftReports(this, host, host);
+        this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
+    }
+
+    PeerEnvironment environment(TransportListener listener) {
+        return new PeerEnvironment(
+                config,
+                this,
+                reports,
+                host,
+                host,
+                writes,
+                world.random,
+                new Listeners(List.of(listener), host),
+                StreamCoupler.NONE,
+                received);
+    }
+
+    boolean isRunning() {
+        return running;
+    }
+
+    List<Link> links() {
+        return List.copyOf(links.values());
+    }
+
+    @Nullable Peer peer(MemberId other) {
+        Link link = links.get(other);
+        return link == null ? null : link.peer;
+    }
+
+    void add(Link link) {
+        links.put(link.to, link);
+        link.peer.start();
+        link.dialers.start();
+    }
+
+    void remove(Link link) {
+        links.remove(link.to);
+        link.close();
+    }
+
+    void stop() {
+        running = false;
+        links().forEach(this::remove);
+    }
+
+    /** Raft takes its time with messages, for so long; or, as without a leader, only with proposals. */
+    void slowDown(long nanos) {
+        slowUntil = world.now() + nanos;
+        holdsOnlyProposals = world.chance(2);
+    }
+
+    /** Whether other threads send at the points of {@link #interleave}. */
+    void setInterleaving(boolean on) {
+        interleaves = on;
+    }
+
+    /** A point in the middle of a step at which another thread may send. */
+    void interleave() {
+        if (interleaves && !links.isEmpty() && world.chance(12)) {
+            // One such thread, whose messages have an order.
+            interleaves = false;
+            Link link = world.anyOf(links());
+            link.send(checker.newMessage(link, Checker.Sender.CONCURRENT, 100), true);
+            interleaves = true;
+        }
+    }
+
+    boolean readingFrom(Lane lane, BooleanSupplier read) {
+        reading = lane;
+        try {
+            return read.getAsBoolean();
+        } finally {
+            reading = null;
+            world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
+        }
+    }
+
+    CompletionStage<Void> takePost(Member sender, Message message) {
+        Peer peer = peer(sender.id);
+        checker.posted(message);
+        try {
+            return peer == null
+                    ? CompletableFuture.failedStage(new IOException("sender not found"))
+                    : peer.receivedPost(message);
+        } catch (Exception paused) {
+            return CompletableFuture.failedStage(paused);
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message) {
+        checker.arrived(this, message, reading);
+        interleave();
+        if (world.now() >= slowUntil
+                || (holdsOnlyProposals ? message.getType() != MessageType.MsgProp : world.chance(3))) {
+            return TAKEN;
+        }
+        checker.saw("backpressure");
+        CompletableFuture<Void> taken = new CompletableFuture<>();
+        host.schedule(() -> taken.complete(null), world.random.nextLong(slowUntil - world.now()));
+        return taken;
+    }
+}

@@ -1,0 +1,322 @@
+package dev.rafthttp.internal.simulation;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AppenderBase;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Seed;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One history of a cluster, which its seed decides. It has four phases:
+ *
+ * <ol>
+ *   <li>Messages flow while faults happen. {@link Checker} and {@link Link#check} hold after every step, in all phases.
+ *   <li>The faults end. Every lane must get a stream again and empty its queue, and no other connection may stay open.
+ *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed.
+ *   <li>Everything is closed. Each message must be accounted for, and no memory, connection or timer may be left.
+ * </ol>
+ */
+final class Simulation {
+
+    private static final long FAULTS_NANOS = 3 * World.SECONDS;
+
+    /** The longest fault, a stream timeout, and dials with the longest patience and pause. */
+    private static final long RECOVERY_NANOS = 15 * World.SECONDS;
+
+    /** The transport logs an error only for a bug. The simulation that runs on a thread takes it for a violation. */
+    private static final ThreadLocal<World> RUNNING = new ThreadLocal<>();
+
+    private final World world;
+    private final Checker checker;
+    private final Network network;
+    private final List<Member> members = new ArrayList<>();
+    private final List<Member> allProcesses = new ArrayList<>();
+    private final List<Link> allLinks = new ArrayList<>();
+
+    /** By the bits of the two members' IDs. */
+    private final Map<Long, Dialect> dialects = new HashMap<>();
+
+    /** What a history has come to: its fingerprint, and the cases that it has reached. */
+    record Result(long fingerprint, Set<String> seen) {}
+
+    private Simulation(long seed) {
+        world = new World(seed);
+        checker = new Checker(world);
+        network = new Network(world, id -> members.get((int) id.value() - 1));
+    }
+
+    /** @throws AssertionError with the seed, if a guarantee is violated */
+    static Result run(long seed) {
+        Simulation simulation = new Simulation(seed);
+        RUNNING.set(simulation.world);
+        try {
+            simulation.run();
+            return new Result(simulation.world.fingerprint(), simulation.checker.seen());
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(
+                    e.getMessage() + "\nreplay it: mvn verify -pl rafthttp-core -am -Dtest=SimulationTest "
+                            + Seed.howToRepeat(seed),
+                    e);
+        } finally {
+            RUNNING.remove();
+        }
+    }
+
+    /** Makes errors in the log violations, until the result is closed. Other lines are logged only for a replay. */
+    static AutoCloseable watchLog(boolean isReplay) {
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.rafthttp");
+        AppenderBase<ILoggingEvent> errors = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent line) {
+                World running = RUNNING.get();
+                if (running != null) {
+                    running.require(
+                            !line.getLevel().equals(Level.ERROR),
+                            () -> line.getFormattedMessage()
+                                    + (line.getThrowableProxy() == null
+                                            ? ""
+                                            : ": " + ThrowableProxyUtil.asString(line.getThrowableProxy())));
+                }
+            }
+        };
+        Level before = logger.getLevel();
+        logger.setLevel(isReplay ? Level.DEBUG : Level.ERROR);
+        errors.start();
+        logger.addAppender(errors);
+        return () -> {
+            logger.detachAppender(errors);
+            logger.setLevel(before);
+        };
+    }
+
+    private void run() {
+        int size = 3 + world.random.nextInt(3);
+        for (int id = 1; id <= size; id++) {
+            members.add(newProcess(new MemberId(id)));
+        }
+        members.forEach(this::addMissingPeers);
+        withFaults();
+        recover();
+        withoutFaults();
+        close();
+    }
+
+    private void pass(long nanos) {
+        world.run(nanos, checker::checkChanged);
+    }
+
+    private Member newProcess(MemberId id) {
+        Member member = new Member(
+                world,
+                checker,
+                TransportConfig.builder(id, new ClusterId(1))
+                        .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
+                        .pipeline(1 + world.random.nextInt(4), 8)
+                        .maxMessageBytes(1 << 20)
+                        .maxPostBytes(128 << 10)
+                        .pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100))
+                        .build());
+        allProcesses.add(member);
+        return member;
+    }
+
+    private void addMissingPeers(Member member) {
+        for (Member other : members) {
+            if (member.isRunning() && !other.id.equals(member.id) && member.peer(other.id) == null) {
+                long pair = 1L << member.id.value() | 1L << other.id.value();
+                Dialect dialect = dialects.computeIfAbsent(pair, any -> world.chance(3) ? Dialect.ETCD : Dialect.PUSH);
+                Link link = new Link(world, network, checker, member, other.id, dialect);
+                allLinks.add(link);
+                member.add(link);
+            }
+        }
+    }
+
+    // Phase 1.
+
+    private void withFaults() {
+        members.forEach(member -> member.setInterleaving(true));
+        // Traffic and faults gather on few members, so that they meet.
+        List<MemberId> busy = List.of(world.anyOf(members).id, world.anyOf(members).id);
+        for (int i = 0; i < 60; i++) {
+            long time = world.random.nextLong(FAULTS_NANOS);
+            MemberId id = world.chance(5) ? world.anyOf(members).id : world.anyOf(busy);
+            world.after(time, () -> {
+                Member member = members.get((int) id.value() - 1);
+                member.host.execute(() -> burst(member));
+                if (world.chance(4)) {
+                    world.after(
+                            world.random.nextLong(5 * World.MILLIS), () -> fault(members.get((int) id.value() - 1)));
+                }
+            });
+        }
+        pass(FAULTS_NANOS + 10 * World.MILLIS);
+    }
+
+    private void burst(Member member) {
+        if (member.links().isEmpty()) {
+            return;
+        }
+        Link link = world.anyOf(member.links());
+        int maxBytes = world.chance(10) ? 190 << 10 : 2_000;
+        int count = 1 + world.random.nextInt(maxBytes < 10_000 && world.chance(6) ? 120 : 6);
+        int how = world.random.nextInt(5);
+        for (int i = 0; i < count; i++) {
+            if (how == 0) {
+                link.sendWithBackpressure(() -> checker.newMessage(link, Checker.Sender.RELAY, maxBytes));
+            } else {
+                link.send(checker.newMessage(link, Checker.Sender.RAFT, maxBytes), how > 1);
+            }
+        }
+        if (how == 1) {
+            link.peer.flush(MessageType.MsgApp);
+        }
+    }
+
+    private void fault(Member near) {
+        Member member = world.chance(2) ? near : world.anyOf(members);
+        long nanos = world.random.nextLong(world.chance(2) ? 100 * World.MILLIS : 2_500 * World.MILLIS);
+        List<Socket> sockets = network.sockets().stream()
+                .filter(each -> each.owner.equals(near))
+                .toList();
+        if (!sockets.isEmpty() && world.chance(2)) {
+            Socket socket = world.anyOf(sockets);
+            breakConnection(world.chance(2) ? socket : socket.other(), nanos);
+            return;
+        }
+        switch (world.random.nextInt(8)) {
+            case 0 -> member.host.suspend(nanos);
+            case 1, 2 -> members.forEach(each -> each.slowDown(world.chance(2) ? nanos : 0));
+            case 3 -> network.isolate(member, nanos);
+            case 4 -> restart(member, nanos);
+            case 5 -> renew(member);
+            default -> changePeer(member, nanos);
+        }
+    }
+
+    private void breakConnection(Socket socket, long nanos) {
+        switch (world.random.nextInt(5)) {
+            case 0 -> socket.stall(nanos);
+            case 1 -> socket.silence();
+            // Half open: the other end does not notice.
+            case 2 -> socket.reset();
+            default -> {
+                socket.reset();
+                socket.other().reset();
+            }
+        }
+    }
+
+    private void restart(Member member, long downNanos) {
+        if (!member.isRunning()) {
+            return;
+        }
+        if (world.chance(2)) {
+            // The machine is gone, and has closed nothing.
+            network.isolate(member, downNanos);
+        }
+        member.stop();
+        world.after(downNanos, () -> {
+            Member next = newProcess(member.id);
+            members.set((int) member.id.value() - 1, next);
+            addMissingPeers(next);
+        });
+    }
+
+    private void changePeer(Member member, long nanos) {
+        if (member.links().isEmpty()) {
+            return;
+        }
+        Link link = world.anyOf(member.links());
+        if (world.chance(2)) {
+            member.remove(link);
+            world.after(nanos, () -> addMissingPeers(member));
+        } else {
+            link.peer.setPaused(true);
+            world.after(nanos, () -> link.peer.setPaused(false));
+        }
+    }
+
+    private static void renew(Member member) {
+        member.certificates++;
+        member.links().forEach(link -> link.dialers.renew(Duration.ofMillis(3)));
+    }
+
+    // Phase 2.
+
+    private void recover() {
+        members.forEach(member -> member.setInterleaving(false));
+        pass(2_500 * World.MILLIS);
+        for (long waited = 0; !isConnected(); waited += 100 * World.MILLIS) {
+            world.require(
+                    waited < RECOVERY_NANOS,
+                    () -> "no recovery after the faults: " + network.sockets().size() + " sockets; "
+                            + members.stream()
+                                    .flatMap(member -> member.links().stream())
+                                    .map(link -> link.owner.id + " to " + link.peer)
+                                    .toList());
+            world.failIfViolated();
+            pass(100 * World.MILLIS);
+        }
+    }
+
+    private boolean isConnected() {
+        int size = members.size();
+        return network.sockets().size() == 4 * size * (size - 1)
+                && network.sockets().stream().allMatch(Socket::isHealthy)
+                && members.stream().flatMap(member -> member.links().stream()).allMatch(Link::isIdle);
+    }
+
+    // Phase 3.
+
+    private void withoutFaults() {
+        int first = checker.nextNumber();
+        allLinks.forEach(Link::forgetDoubts);
+        for (int round = 0; round < 3; round++) {
+            Member member = world.anyOf(members);
+            for (Link link : member.links()) {
+                for (int i = world.random.nextInt(6); i >= 0; i--) {
+                    world.after(
+                            world.random.nextLong(world.chance(2) ? 100 * World.MICROS : 10 * World.MILLIS),
+                            () -> link.send(checker.newMessage(link, Checker.Sender.RAFT, 3_000), true));
+                }
+            }
+            if (world.chance(2)) {
+                renew(world.chance(2) ? member : world.anyOf(members));
+            }
+            members.forEach(each -> each.setInterleaving(true));
+            pass(20 * World.MILLIS);
+            members.forEach(each -> each.setInterleaving(false));
+            pass(150 * World.MILLIS);
+            checker.requireArrived(first);
+
+            world.failIfViolated();
+        }
+    }
+
+    // Phase 4.
+
+    private void close() {
+        members.forEach(Member::stop);
+        pass(10 * World.SECONDS);
+        allLinks.forEach(Link::checkClosed);
+        allProcesses.forEach(member ->
+                world.require(member.received.bytes() == 0, () -> "memory is not released: " + member.received));
+        world.require(network.sockets().isEmpty(), () -> network.sockets().size() + " sockets are left");
+        world.require(!world.hasSteps(), () -> "a timer is left");
+        world.failIfViolated();
+    }
+}

@@ -1,0 +1,27 @@
+package dev.rafthttp.internal.simulation;
+
+import dev.rafthttp.testkit.Seed;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The long run of the simulation: {@code -Dsimulation.seeds=N} histories, from {@code -Drafthttp.seed} on, on all processors. */
+@Tag("simulation")
+class SimulationIT {
+
+    @AutoClose
+    @SuppressWarnings("unused")
+    private final AutoCloseable log = Simulation.watchLog(false);
+
+    @Test
+    @Timeout(value = 2, unit = TimeUnit.HOURS)
+    void shouldKeepTheGuaranteesInEveryHistory() {
+        long first = Seed.or(0);
+        LongStream.range(first, first + Long.getLong("simulation.seeds", 100_000))
+                .parallel()
+                .forEach(Simulation::run);
+    }
+}

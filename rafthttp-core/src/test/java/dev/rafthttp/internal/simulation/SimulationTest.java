@@ -1,0 +1,66 @@
+package dev.rafthttp.internal.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.Seed;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** A few seconds of the simulation. {@code -Drafthttp.seed=N} replays one history, with its log. */
+class SimulationTest {
+
+    private static final int SEEDS = 200;
+    private static final boolean IS_REPLAY = Seed.or(0) == Seed.or(1);
+
+    @AutoClose
+    @SuppressWarnings("unused")
+    private final AutoCloseable log = Simulation.watchLog(IS_REPLAY);
+
+    @Test
+    void shouldKeepTheGuaranteesInEveryHistory() {
+        Set<String> seen = new TreeSet<>();
+        LongStream.range(0, SEEDS)
+                .map(Seed::or)
+                .distinct()
+                .forEach(seed -> seen.addAll(Simulation.run(seed).seen()));
+
+        if (!IS_REPLAY) {
+            assertThat(seen)
+                    .as("the cases that the histories reach")
+                    .contains(
+                            "MsgApp on msgapp",
+                            "MsgApp on message",
+                            "MsgApp on pipeline",
+                            "MsgProp on message",
+                            "backpressure",
+                            "queue_full",
+                            "no_route",
+                            "stream_lost",
+                            "unreachable",
+                            "refused",
+                            "too_large",
+                            "paused",
+                            "closed",
+                            "received, paused",
+                            "received, proposals_full",
+                            "in doubt on msgapp",
+                            "in doubt on message",
+                            "in doubt on pipeline",
+                            "lost OUTBOUND PUSH",
+                            "lost INBOUND ETCD",
+                            "renewed OUTBOUND PUSH",
+                            "renewed INBOUND ETCD");
+        }
+    }
+
+    @Test
+    void shouldReplayAHistoryExactlyFromItsSeed() {
+        long fingerprint = Simulation.run(1).fingerprint();
+
+        assertThat(Simulation.run(2).fingerprint()).isNotEqualTo(fingerprint);
+        assertThat(Simulation.run(1).fingerprint()).isEqualTo(fingerprint);
+    }
+}

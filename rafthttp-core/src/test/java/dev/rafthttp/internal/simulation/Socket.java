@@ -1,0 +1,231 @@
+package dev.rafthttp.internal.simulation;
+
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.InboundStream;
+import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.peer.StreamSink;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One end of a simulated TCP connection: bytes arrive late, in order, and in pieces of any size, and a full window stops writes. */
+final class Socket implements StreamSink, InboundStream {
+
+    /** Reads a body. */
+    interface Reader {
+        /** As {@link StreamReceiver#receive}. */
+        boolean bytes(ByteBuffer arrived);
+
+        void end();
+    }
+
+    /** What is on its way to this end: bytes of the body, or anything else, such as headers or a FIN. */
+    private record Segment(long due, ByteBuffer bytes, int size, Runnable event) {}
+
+    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
+
+    final Member owner;
+    private final World world;
+    private final long latency;
+    private final Queue<Segment> incoming = new ArrayDeque<>();
+    private Socket other = this;
+    private int window;
+    private long lastDue;
+    private boolean open = true;
+
+    /** Nothing leaves this end any more, and nobody is told. */
+    private boolean silenced;
+
+    private boolean otherHasClosed;
+    private boolean paused;
+    private @Nullable Reader reader;
+    private Consumer<Throwable> onClose = cause -> {};
+    private Runnable onFin = () -> close(new EOFException("closed by the other end"));
+    private ByteBuffer writing = NO_BYTES;
+    private @Nullable WriteCompletion completion;
+
+    private Socket(World world, Member owner, long latency, int window) {
+        this.world = world;
+        this.owner = owner;
+        this.latency = latency;
+        this.window = window;
+    }
+
+    /** Returns the client's end. */
+    static Socket connect(World world, Member client, Member server) {
+        long latency = 50 * World.MICROS + world.random.nextLong(4 * World.MILLIS);
+        int window = world.anyOf(List.of(4 << 10, 64 << 10, 256 << 10));
+        Socket near = new Socket(world, client, latency, window);
+        near.other = new Socket(world, server, latency, window);
+        near.other.other = near;
+        return near;
+    }
+
+    Socket other() {
+        return other;
+    }
+
+    boolean isOpen() {
+        return open;
+    }
+
+    /** Whether both ends are open, and everything passes now. */
+    boolean isHealthy() {
+        return open
+                && other.open
+                && !silenced
+                && !other.silenced
+                && Math.max(lastDue, other.lastDue) <= world.now() + latency;
+    }
+
+    void readBy(Reader body) {
+        reader = body;
+    }
+
+    void onClose(Consumer<Throwable> closed) {
+        onClose = closed;
+    }
+
+    /** As a server that only writes: it notices the other end's close at its next write. */
+    void ignoreFin() {
+        onFin = () -> otherHasClosed = true;
+    }
+
+    /** Sends something other than the body, which the other end handles in its turn. */
+    void send(Runnable event) {
+        transmit(NO_BYTES, event);
+    }
+
+    private void transmit(ByteBuffer bytes, Runnable event) {
+        if (!silenced) {
+            other.lastDue = Math.max(other.lastDue, world.now() + latency);
+            other.incoming.add(new Segment(other.lastDue, bytes, bytes.remaining(), event));
+            other.owner.host.schedule(other::read, other.lastDue - world.now());
+        }
+    }
+
+    @Override
+    public void write(ByteBuffer piece, WriteCompletion done) {
+        world.require(completion == null, () -> "a write began while another was under way");
+        owner.interleave();
+        if (otherHasClosed) {
+            close(new IOException("broken pipe"));
+        }
+        if (!open) {
+            done.failed(new IOException("closed"));
+            return;
+        }
+        writing = piece;
+        completion = done;
+        if (world.chance(4)) {
+            owner.host.execute(this::flush);
+        } else {
+            flush();
+        }
+    }
+
+    private void flush() {
+        while (completion != null && writing.hasRemaining() && window > 0) {
+            int most = Math.min(window, writing.remaining());
+            byte[] bytes = new byte[world.chance(3) ? 1 + world.random.nextInt(most) : most];
+            writing.get(bytes);
+            window -= bytes.length;
+            transmit(ByteBuffer.wrap(bytes), () -> {});
+        }
+        WriteCompletion done = completion;
+        if (done != null && !writing.hasRemaining()) {
+            completion = null;
+            done.succeeded();
+        }
+    }
+
+    @Override
+    public void end() {
+        send(() -> Objects.requireNonNull(other.reader).end());
+    }
+
+    private void read() {
+        while (open && !paused && !incoming.isEmpty() && incoming.element().due <= world.now()) {
+            Segment segment = incoming.element();
+            try {
+                if (segment.size > 0 && !Objects.requireNonNull(reader).bytes(segment.bytes)) {
+                    paused = true;
+                    return;
+                }
+                incoming.remove();
+                acknowledge(segment.size);
+                segment.event.run();
+            } catch (RaftTransportException e) {
+                world.require(!(e instanceof CorruptFrameException), () -> "a stream was corrupt: " + e);
+                close(e);
+            }
+        }
+    }
+
+    private void acknowledge(int bytes) {
+        if (bytes > 0 && !silenced) {
+            other.owner.host.schedule(
+                    () -> {
+                        other.window += bytes;
+                        other.flush();
+                    },
+                    latency);
+        }
+    }
+
+    /** Reads nothing more until {@link #resume}. */
+    void pause() {
+        paused = true;
+    }
+
+    @Override
+    public void resume() {
+        owner.host.execute(() -> {
+            paused = false;
+            read();
+        });
+    }
+
+    @Override
+    public void close(Throwable cause) {
+        if (!open) {
+            return;
+        }
+        open = false;
+        send(() -> other.onFin.run());
+        owner.host.execute(() -> {
+            WriteCompletion done = completion;
+            completion = null;
+            if (done != null) {
+                done.failed(cause);
+            }
+            onClose.accept(cause);
+        });
+    }
+
+    // Faults.
+
+    /** What is sent from now on arrives late. */
+    void stall(long nanos) {
+        other.lastDue = Math.max(other.lastDue, world.now() + nanos);
+    }
+
+    /** Nothing that this end sends arrives any more. Without its ACKs, the other end soon stops too. */
+    void silence() {
+        silenced = true;
+        world.after(300 * World.MILLIS, () -> other.silenced = true);
+    }
+
+    /** This end gets an RST. What was on its way to it is lost. */
+    void reset() {
+        silence();
+        close(new IOException("connection reset"));
+    }
+}
