@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.simulation;
 
+import java.util.stream.IntStream;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -172,8 +173,11 @@ final class Simulation {
         }
         Link link = world.anyOf(member.links());
         int maxBytes = world.chance(10) ? 190 << 10 : 2_000;
-        int count = 1 + world.random.nextInt(maxBytes < 10_000 && world.chance(6) ? 120 : 6);
-        int how = world.random.nextInt(5);
+burst(link, 1 + world.random.nextInt(maxBytes < 10_000 && world.chance(8) ? 80 : 6), maxBytes);
+}
+
+private void burst(Link link, int count, int maxBytes) {
+int how = world.random.nextInt(5);
         for (int i = 0; i < count; i++) {
             if (how == 0) {
                 link.sendWithBackpressure(() -> checker.newMessage(link, Checker.Sender.RELAY, maxBytes));
@@ -199,7 +203,12 @@ final class Simulation {
         }
         switch (world.random.nextInt(8)) {
             case 0 -> member.host.suspend(nanos);
-            case 1, 2 -> members.forEach(each -> each.slowDown(world.chance(2) ? nanos : 0));
+            case 1, 2 -> {
+ member.slowDown(nanos);
+ // More than its queue of proposals may hold.
+ near.links().stream().filter(link -> link.to.equals(member.id) && world.chance(4)).forEach(link -> IntStream.range(0, 30).forEach(i ->
+   near.host.schedule(() -> burst(link, 4, 100), i * World.MILLIS)));
+}
             case 3 -> network.isolate(member, nanos);
             case 4 -> restart(member, nanos);
             case 5 -> renew(member);
