@@ -157,26 +157,26 @@ func (a *arrivals) await(target uint64) {
 	}
 }
 
-// pace sends messages at a rate for as long as more says so, and returns their latencies, sorted and corrected for
-// coordinated omission: one above the interval also stands for the messages that would have been sent meanwhile.
+// pace sends messages at a rate for as long as more says so, and returns their latencies, sorted. The load is an
+// open loop. Only a send that blocks holds later messages up, and that time is added to theirs (coordinated omission).
 func (b *bench) pace(rate int, make func(int64) message, more func() bool) []int64 {
 	interval := time.Second / time.Duration(rate)
 	b.to.latencies = b.to.latencies[:0]
 	target := b.to.paced.load()
+	var heldUp int64
 	for due := time.Now().Add(interval); more(); due = due.Add(interval) {
 		for time.Now().Before(due) {
 			time.Sleep(time.Until(due))
 		}
-		b.from.Send([]message{make(nanos())})
+		start := nanos()
+		b.from.Send([]message{make(start - heldUp)})
+		if heldUp += nanos() - start - int64(interval); heldUp < 0 {
+			heldUp = 0
+		}
 		target++
 	}
 	b.to.paced.await(target)
 	all := append([]int64(nil), b.to.latencies...)
-	for _, latency := range b.to.latencies {
-		for missed := latency - int64(interval); missed >= int64(interval); missed -= int64(interval) {
-			all = append(all, missed)
-		}
-	}
 	sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })
 	return all
 }

@@ -9,8 +9,9 @@ import java.util.function.LongFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * Sends messages over a link at a rate, and records how long each took to arrive. A latency above the pace also stands
- * for the messages that would have been sent meanwhile (correction for coordinated omission).
+ * Sends messages over a link at a rate, and records how long each took to arrive. The load is an open loop: it does not
+ * wait for arrivals, so a stall delays real messages, and none is made up for it. Only a send that blocks holds later
+ * messages up, and that time is added to theirs (coordinated omission).
  */
 public final class PacedLoad {
     private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -40,8 +41,7 @@ public final class PacedLoad {
 
     /** Takes a message from the link, on the thread that reads it. */
     public void arrived(Message message) {
-        histogram.recordValueWithExpectedInterval(
-                Math.max(0, System.nanoTime() - MsgApps.nanosOf(message)), intervalNanos);
+        histogram.recordValue(Math.max(0, System.nanoTime() - MsgApps.nanosOf(message)));
         received.add();
     }
 
@@ -55,12 +55,15 @@ public final class PacedLoad {
         histogram.reset();
         long target = received.count();
         long due = System.nanoTime();
+        long heldUp = 0;
         while (more.getAsBoolean()) {
             due += intervalNanos;
             for (long wait = due - System.nanoTime(); wait > 0; wait = due - System.nanoTime()) {
                 LockSupport.parkNanos(wait);
             }
-            link.accept(messages.apply(System.nanoTime()));
+            long start = System.nanoTime();
+            link.accept(messages.apply(start - heldUp));
+            heldUp = Math.max(0, heldUp + System.nanoTime() - start - intervalNanos);
             target++;
         }
         long lost = received.await(target, GIVE_UP_NANOS);
