@@ -45,6 +45,7 @@ public record PeerStatus(
      * failed.
      *
      * @param attached whether a stream is attached; always false for the pipeline
+     * @param batched whether that stream goes as a series of finite posts, because a proxy does not let a long request pass
      * @param queuedMessages how many messages wait
      * @param queuedBytes their encoded size, in bytes
      * @param underWay how many messages have left the queue, and are not confirmed yet; 0 once the stream is
@@ -66,6 +67,7 @@ public record PeerStatus(
      */
     public record LaneStatus(
             boolean attached,
+            boolean batched,
             int queuedMessages,
             long queuedBytes,
             long underWay,

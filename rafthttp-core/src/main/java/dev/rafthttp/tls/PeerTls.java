@@ -36,6 +36,9 @@ public record PeerTls(
     /** Long enough that many members do not open all their streams at once, and short beside any certificate's life. */
     public static final Duration DEFAULT_RENEWAL = Duration.ofMinutes(1);
 
+    /** Stands for both {@link #certFile} and {@link #keyFile} of a member that has no certificate, and uses TLS only to dial. */
+    public static final Path NO_FILE = Path.of("(none)");
+
     /**
      * Checks that the values fit together. The files are checked when the transport is built.
      *
@@ -71,6 +74,20 @@ public record PeerTls(
                 DEFAULT_RENEWAL);
     }
 
+    /** This member has no certificate, and verifies the peers that it dials by these CAs. Only for dialling: its listener is plain. */
+    public static PeerTls trusting(Path trustedCaFile) {
+        return new PeerTls(
+                NO_FILE,
+                NO_FILE,
+                Optional.of(trustedCaFile),
+                false,
+                AllowedPeers.ANY,
+                Optional.empty(),
+                MemberBinding.BY_HOST,
+                TlsProtocol.ANY,
+                DEFAULT_RENEWAL);
+    }
+
     /**
      * Both ends of every connection have a certificate of one CA. Each end checks that the other's comes from that CA
      * and belongs to the right member.
@@ -86,6 +103,11 @@ public record PeerTls(
                 MemberBinding.BY_HOST,
                 TlsProtocol.ANY,
                 DEFAULT_RENEWAL);
+    }
+
+    /** Whether this member has a certificate to show; see {@link #NO_FILE}. */
+    public boolean hasCertificate() {
+        return !certFile.equals(NO_FILE) || !keyFile.equals(NO_FILE);
     }
 
     /**

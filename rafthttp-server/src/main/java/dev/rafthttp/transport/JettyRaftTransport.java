@@ -285,6 +285,39 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
+         * Uses TLS only towards the peers whose URLs are {@code https}, instead of {@link #tls}. This member listens without TLS, as behind
+         * a proxy that terminates it, and so cannot check who dials: {@link PeerTls#clientCertAuth} is refused.
+         *
+         * @param files {@link PeerTls#trusting} if this member needs no certificate. They are read again when they change
+         * @throws IllegalArgumentException if {@link #tls} was called
+         */
+        public Builder dialTls(PeerTls files) {
+            config.dialTls(Objects.requireNonNull(files, "files"));
+            return this;
+        }
+
+        /**
+         * The same with the user's own keys and trust, instead of {@link #sslContext}.
+         *
+         * @throws IllegalArgumentException if {@link #sslContext} was called
+         */
+        public Builder dialTls(SSLContext context) {
+            config.dialTls(Objects.requireNonNull(context, "context"));
+            return this;
+        }
+
+        /**
+         * Reaches all peers through {@code CONNECT} tunnels of a forward proxy, which also resolves their names. Default: none. Environment
+         * variables such as {@code HTTP_PROXY}, and the JVM's proxy properties, are ignored.
+         *
+         * @param url of the form {@code http://host:port}
+         */
+        public Builder forwardProxy(URI url) {
+            config.forwardProxy(Objects.requireNonNull(url, "url"));
+            return this;
+        }
+
+        /**
          * Runs all tasks on the user's executor, which the transport never shuts down. Default: a pool of up to 200 daemon threads.
          *
          * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The client and each
@@ -373,11 +406,29 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
-         * Silence after which a stream's other end is taken for dead; at least twice the heartbeat and idle acknowledgement
-         * intervals. Default 1.5 s.
+         * Silence after which a push stream is closed, which puts its last messages in doubt. Time for three retransmissions at the
+         * measured round trip is added. At least twice the heartbeat and idle acknowledgement intervals. Default 5 s.
          */
         public Builder streamTimeout(Duration timeout) {
             config.streamTimeout(timeout);
+            return this;
+        }
+
+        /**
+         * Silence after which Raft is told that a peer is unreachable, while its streams stay open. Three round trips are added. At least
+         * twice the idle acknowledgement interval. In etcd's dialect at least 38 % of the read timeout applies. Default 1.5 s.
+         */
+        public Builder unreachableTimeout(Duration timeout) {
+            config.unreachableTimeout(timeout);
+            return this;
+        }
+
+        /**
+         * The age before which a push stream that passes an HTTP proxy is renewed, without a loss, because proxies end requests at a
+         * fixed age. Default 25 s: cloud load balancers allow 30 s, Traefik 60 s.
+         */
+        public Builder proxiedStreamAge(Duration age) {
+            config.proxiedStreamAge(age);
             return this;
         }
 
@@ -403,7 +454,7 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
-         * How long connecting, and being accepted, may take. Default 1 s. A dial after one that used up this time may take twice as long,
+         * How long connecting, and being accepted, may take, plus four measured round trips. Default 1 s. A dial after one that used up this time may take twice as long,
          * and at most four times.
          */
         public Builder dialTimeout(Duration timeout) {
@@ -418,8 +469,7 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
-         * How often each peer is probed. Default 3 s. An unused connection is closed after 4 s. From that interval on, each
-         * probe opens a new one, and its round trip includes the handshakes.
+         * How often each peer is probed. Default 3 s.
          */
         public Builder probeInterval(Duration interval) {
             config.probeInterval(interval);

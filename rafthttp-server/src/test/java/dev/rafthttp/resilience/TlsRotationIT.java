@@ -65,6 +65,7 @@ class TlsRotationIT {
                 config -> config.tls(tls)
                         .dialTimeout(Duration.ofSeconds(20))
                         .streamTimeout(PATIENCE)
+                        .unreachableTimeout(PATIENCE)
                         .pullStreams(PATIENCE, Duration.ofMillis(50)));
         members.add(member);
         return member;
@@ -81,6 +82,7 @@ class TlsRotationIT {
                         .access(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0, 0))
                         .dialTimeout(Duration.ofSeconds(20))
                         .streamTimeout(PATIENCE)
+                        .unreachableTimeout(PATIENCE)
                         .pullStreams(PATIENCE, Duration.ofMillis(50)));
         members.add(member);
         return member;

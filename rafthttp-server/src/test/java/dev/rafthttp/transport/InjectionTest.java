@@ -14,9 +14,11 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -192,5 +194,19 @@ class InjectionTest {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
         return context;
+    }
+
+    @Test
+    void shouldNotStartWhenTheSelectorsTakeAllThreadsOfTheExecutor() {
+        ExecutorService two = Executors.newFixedThreadPool(2);
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(ONE, CLUSTER)
+                .executor(two)
+                .streamTimeout(Duration.ofSeconds(1))
+                .listen("127.0.0.1", 0)
+                .build(sender)) {
+            assertThatThrownBy(transport::start).hasMessageContaining("has started no task within 1000 ms");
+        } finally {
+            two.shutdownNow();
+        }
     }
 }

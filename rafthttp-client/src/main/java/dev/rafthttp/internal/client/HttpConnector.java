@@ -3,6 +3,7 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
 import dev.rafthttp.internal.peer.DialledStream;
 import dev.rafthttp.internal.peer.Peer;
@@ -30,6 +31,16 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     }
 
     @Override
+    public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+        return new BatchSender(environment, peer, type, new HttpBatches(http, headers, peer, type, url), listener);
+    }
+
+    @Override
+    public void tryStream(URI url, Consumer<Passage> result) {
+        new StreamTrial(environment, http, headers, peer, url).run().thenAccept(result);
+    }
+
+    @Override
     public Optional<Object> certificates(URI url) {
         return ClientTls.certificates(http, url, peer.id());
     }
@@ -41,7 +52,10 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
                 .headers(headers)
-                .timeout(environment.config().dialTimeout().toMillis(), TimeUnit.MILLISECONDS)
+                .timeout(
+                        peer.detector()
+                                .dialNanos(environment.config().dialTimeout().toNanos()),
+                        TimeUnit.NANOSECONDS)
                 .onResponseContent((response, content) -> refusal.add(content))
                 .send(result -> outcome.accept(
                         result.isSucceeded() && result.getResponse().getStatus() == HttpStatus.OK_200

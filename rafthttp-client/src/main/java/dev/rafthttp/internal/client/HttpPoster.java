@@ -10,6 +10,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
@@ -20,16 +21,17 @@ import org.eclipse.jetty.http.HttpStatus;
 
 /** Posts messages to one peer's {@code /raft}. */
 final class HttpPoster implements Poster {
-    /** etcd's {@code ConnReadTimeout}: a connection that is silent for longer counts as dead. */
-    private static final long IDLE_TIMEOUT_SECONDS = 5;
 
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
     private final HttpClient http;
     private final RequestHeaders headers;
     private final MemberId peer;
+    private final LongSupplier idleNanos;
 
-    HttpPoster(HttpClient http, RequestHeaders headers, MemberId peer) {
+    /** @param idleNanos gives the silence after which the connection of a post counts as dead */
+    HttpPoster(HttpClient http, RequestHeaders headers, MemberId peer, LongSupplier idleNanos) {
+        this.idleNanos = idleNanos;
         this.http = http;
         this.headers = headers;
         this.peer = peer;
@@ -47,7 +49,7 @@ final class HttpPoster implements Poster {
                 .method(HttpMethod.POST)
                 .path(Protocol.PIPELINE_PATH)
                 .headers(headers)
-                .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .idleTimeout(idleNanos.getAsLong(), TimeUnit.NANOSECONDS)
                 // At this event Jetty has a connection, and writes next.
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->

@@ -26,7 +26,15 @@ final class PeerConnections {
             List<URI> urls,
             Dialect dialect,
             boolean remote) {
-        peer = new Peer(environment, id, urls, dialect, remote, new HttpPoster(http, headers, id));
+        // As etcd's ConnReadTimeout, which applies to posts too.
+        long readNanos = environment.config().readTimeout().toNanos();
+        peer = new Peer(
+                environment,
+                id,
+                urls,
+                dialect,
+                remote,
+                new HttpPoster(http, headers, id, () -> peer().detector().closeNanos(readNanos)));
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(environment, http, headers, peer);

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import org.eclipse.jetty.client.ContinueProtocolHandler;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpCookieStore;
@@ -38,6 +38,9 @@ final class PeerHttpClient {
     /** WIRE: etcd closes a connection that was silent for 5 s. A request that is sent at that moment fails. */
     private static final Duration MAX_IDLE = Duration.ofSeconds(4);
 
+    /** In dial timeouts: by default enough for a SYN that is lost twice, or waits in a full router. */
+    private static final int CONNECT_TIMEOUTS = 5;
+
     private final HttpClient http;
 
     /**
@@ -51,10 +54,12 @@ final class PeerHttpClient {
         HttpClientTransportOverHTTP transport = config.tlsContext()
                 .map(given -> ClientTls.transport(given.context()))
                 .orElseGet(() -> ClientTls.transport(runtime.tls()));
+        // Dials have their own deadline, which follows the link. A connection that outlasts one serves the next.
+        Duration connectTimeout = config.dialTimeout().multipliedBy(CONNECT_TIMEOUTS);
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
         connector.setExecutor(executor);
-        connector.setConnectTimeout(config.dialTimeout());
+        connector.setConnectTimeout(connectTimeout);
         Duration idle = idleTimeout(config.probeInterval());
         connector.setIdleTimeout(idle);
         transport.setInvocationType(InvocationType.NON_BLOCKING);
@@ -62,11 +67,12 @@ final class PeerHttpClient {
         http.setExecutor(executor);
         Scheduler scheduler = runtime.newJettyScheduler();
         http.setScheduler(scheduler);
-        http.setConnectTimeout(config.dialTimeout().toMillis());
+        http.setConnectTimeout(connectTimeout.toMillis());
         http.setDestinationIdleTimeout(idle.toMillis());
         http.setMaxConnectionsPerDestination(MAX_CONNECTIONS_PER_PEER);
         http.setResponseBufferSize(RESPONSE_BUFFER_BYTES);
         http.setFollowRedirects(false);
+        config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
         http.setHttpCookieStore(new HttpCookieStore.Empty());
         http.setSocketAddressResolver(new PeerAddresses(executor, scheduler, config.dialTimeout()));
@@ -81,7 +87,7 @@ final class PeerHttpClient {
         http.start();
         // These can only be set on a started client.
         http.getProtocolHandlers().clear();
-        http.getProtocolHandlers().put(new ContinueProtocolHandler());
+        http.getProtocolHandlers().put(new InterimResponses());
         http.getContentDecoderFactories().clear();
     }
 

@@ -16,6 +16,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -97,11 +98,13 @@ final class Prober {
     }
 
     private void ask(URI url, long interval) {
-        long start = environment.scheduler().nanoTime();
+        AtomicLong start = new AtomicLong(environment.scheduler().nanoTime());
         http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
-                .timeout(interval, TimeUnit.NANOSECONDS)
+                .timeout(peer.detector().dialNanos(interval), TimeUnit.NANOSECONDS)
+                // The time to connect is no part of a round trip.
+                .onRequestHeaders(request -> start.set(environment.scheduler().nanoTime()))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     private boolean isPeer;
 
@@ -116,7 +119,7 @@ final class Prober {
 
                     @Override
                     public void onComplete(Result result) {
-                        long roundTrip = Math.max(1, environment.scheduler().nanoTime() - start);
+                        long roundTrip = Math.max(1, environment.scheduler().nanoTime() - start.get());
                         try {
                             Optional<Instant> theirs = isPeer && result.isSucceeded()
                                     ? timeIn(getContentAsString(StandardCharsets.UTF_8))

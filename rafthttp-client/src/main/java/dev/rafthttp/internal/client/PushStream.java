@@ -3,7 +3,6 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.DialledStream;
 import dev.rafthttp.internal.peer.OutboundStream;
@@ -29,8 +28,6 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One stream of the push dialect, from the dial to the end. This member's frames are the request's body, the peer's
@@ -39,7 +36,6 @@ import org.slf4j.LoggerFactory;
  * <p>Jetty's threads call it, one at a time for the response. The lane's writer writes to it as a sink. It ends exactly once.
  */
 final class PushStream implements DialledStream, StreamSink {
-    private static final Logger LOG = LoggerFactory.getLogger(PushStream.class);
 
     private final ClusterId cluster;
     private final Peer peer;
@@ -53,6 +49,12 @@ final class PushStream implements DialledStream, StreamSink {
     private final AbortableRequest request;
     private volatile @Nullable OutboundStream attached;
 
+    // Two fields, because the response may come before Jetty says that the request has been sent.
+    private volatile boolean isSent;
+    private volatile boolean hasMemberResponded;
+
+    private volatile boolean isProxied;
+
     /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
     private @Nullable AcknowledgementReader acknowledgements;
 
@@ -62,19 +64,22 @@ final class PushStream implements DialledStream, StreamSink {
         this.type = type;
         this.url = url;
         this.listener = listener;
-        String path = type == StreamType.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
 
         request = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
                 .method(HttpMethod.POST)
-                .path(path)
+                .path(Protocol.pushPath(type))
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
+                        .put(Protocol.DIAL, headers.nextDial())
                         .put(Protocol.EXTENSIONS, Protocol.FULL_ACKS)
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
+                // WIRE: the body waits for 200, not for 100. But without Expect, Go's server reads a body away before
+                // it responds.
                 // Missing acknowledgements end a silent stream, not a timeout of the connection.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(body)
+                .onRequestCommit(committed -> isSent = true)
                 .onResponseHeaders(this::answered)
                 .onResponseContent((response, content) -> {
                     if (acknowledgements != null) {
@@ -99,7 +104,23 @@ final class PushStream implements DialledStream, StreamSink {
         }
     }
 
+    @Override
+    public boolean isProxied() {
+        return isProxied;
+    }
+
+    @Override
+    public boolean mayBeBlockedByProxy() {
+        return isSent && !hasMemberResponded;
+    }
+
     private void answered(Response response) {
+        if (HttpStatus.isInterim(response.getStatus())) {
+            return;
+        }
+        if (response.getHeaders().contains(Protocol.CLUSTER_ID)) {
+            hasMemberResponded = true;
+        }
         ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
@@ -109,7 +130,9 @@ final class PushStream implements DialledStream, StreamSink {
             close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
-        noteVersion(response.getHeaders().get(Protocol.SERVER_VERSION));
+        ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
+        isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
+        InterimResponses.proceed(response.getRequest());
         OutboundStream stream = peer.attach(type, this, true);
         attached = stream;
         acknowledgements = new AcknowledgementReader(
@@ -119,16 +142,6 @@ final class PushStream implements DialledStream, StreamSink {
             listener.opened();
         } else {
             close(cause);
-        }
-    }
-
-    private void noteVersion(@Nullable String announced) {
-        try {
-            if (announced != null) {
-                peer.versionAnnounced(ServerVersion.parse(announced));
-            }
-        } catch (IllegalArgumentException malformed) {
-            LOG.debug("peer {} at {} accepts a stream with a malformed version", peer.id(), url, malformed);
         }
     }
 

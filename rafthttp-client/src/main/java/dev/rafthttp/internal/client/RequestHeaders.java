@@ -6,6 +6,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import java.net.URI;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.eclipse.jetty.http.HttpFields;
@@ -18,6 +19,7 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
     private final String cluster;
     private final String urls;
     private final String instance;
+    private final AtomicLong dials = new AtomicLong();
 
     /** @param instance distinguishes this process from another process with the same member ID */
     RequestHeaders(PeerEnvironment environment, UUID instance) {
@@ -33,6 +35,11 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
     /** The cluster that requests name, and that responses must name. */
     ClusterId cluster() {
         return environment.config().clusterId();
+    }
+
+    /** The number of a new dial. */
+    long nextDial() {
+        return dials.incrementAndGet();
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -20,6 +21,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.eclipse.jetty.client.Response;
@@ -98,6 +100,13 @@ final class ResponseErrors {
         }
     }
 
+    /** The version that a response announces; empty if it has none, or a malformed one. */
+    static Optional<ServerVersion> announcedVersion(Response response) {
+        return Optional.ofNullable(response.getHeaders().get(Protocol.SERVER_VERSION))
+                .filter(ServerVersion::isWellFormed)
+                .map(ServerVersion::parse);
+    }
+
     private static Map<String, List<String>> headers(Response response) {
         return response.getHeaders().stream()
                 .filter(field -> field.getHeader() == null || !OF_ONE_HOP.contains(field.getHeader()))
@@ -110,7 +119,10 @@ final class ResponseErrors {
     /** Why a stream was not accepted, with or without a response. */
     static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Result result, ResponseText body) {
         Response response = result.getResponse();
-        if (response != null && response.getStatus() != 0 && response.getStatus() != HttpStatus.OK_200) {
+        if (response != null
+                && response.getStatus() != 0
+                && !HttpStatus.isInterim(response.getStatus())
+                && response.getStatus() != HttpStatus.OK_200) {
             return ofStream(ours, peer, url, response, body.toString());
         }
         Throwable failure = result.getFailure();

@@ -157,6 +157,20 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
+     * Checks that a user's executor has a thread left. Call when the selectors have taken theirs.
+     *
+     * @throws IllegalStateException if it has none
+     */
+    public void checkExecutor() {
+        if (config.executor().isPresent() && !executor.hasFreeThread(config.streamTimeout())) {
+            throw new IllegalStateException(
+                    "the executor of member " + config.memberId() + " has started no task within "
+                            + config.streamTimeout().toMillis()
+                            + " ms: the client and each listening address keep one of its threads, so it needs more, as a cached pool has");
+        }
+    }
+
+    /**
      * Says that the transport is closing. The first call begins the configured time, which both halves and the runtime
      * share; changed files of peer TLS are no longer looked for.
      *

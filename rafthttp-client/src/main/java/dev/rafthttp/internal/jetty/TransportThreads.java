@@ -2,6 +2,7 @@ package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.internal.util.FatalErrors;
 import java.io.Closeable;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -48,6 +49,18 @@ final class TransportThreads implements Executor {
         } catch (OutOfMemoryError noThread) {
             // Callers have no way back. Jetty has queued the task before it tried to start a thread.
             FatalErrors.report(noThread);
+        }
+    }
+
+    /** Whether the pool starts a task within this time. */
+    boolean hasFreeThread(Duration within) {
+        CountDownLatch started = new CountDownLatch(1);
+        pool.execute(started::countDown);
+        try {
+            return started.await(within.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return true;
         }
     }
 

@@ -470,7 +470,7 @@ class PeerManagerTest {
         assertThat(reports.unreachable()).hasSize(unreachable);
     }
 
-    /** Four are under way, the others wait behind them. */
+    /** Three are under way, the others wait behind them. */
     @Test
     void shouldReportEverySnapshotOnceWhenItClosesWhileTheyWait() {
         peer.acceptStreams().on(POST, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
@@ -479,7 +479,7 @@ class PeerManagerTest {
         for (int i = 1; i <= 20; i++) {
             manager.send(snapshot(i));
         }
-        await().until(() -> lane(manager, Lane.PIPELINE).sent() == 4);
+        await().until(() -> lane(manager, Lane.PIPELINE).sent() == 3);
 
         manager.close();
 

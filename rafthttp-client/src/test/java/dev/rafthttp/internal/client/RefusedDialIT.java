@@ -302,21 +302,6 @@ class RefusedDialIT extends DialFixture {
                         .containsPattern(GIVEN_UP + "dialling again$"));
     }
 
-    /** Jetty's client waits for the end of a response that comes instead of the 100, and a stream's has none. */
-    @Test
-    void shouldGiveUpTheDialWhenThePeerAcceptsWithoutContinuing() {
-        AtomicInteger bodyBytes = new AtomicInteger();
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(ScriptedStream.ACCEPTED));
-            bodyBytes.addAndGet(in.readAllBytes().length);
-        });
-        start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
-
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 3);
-        assertThat(bodyBytes).hasValue(0);
-        assertThat(lane(manager, Lane.MESSAGE).attached()).isFalse();
-    }
-
     @Test
     void shouldGiveUpTheDialWhenTheHeadOfItsResponseDoesNotEnd() {
         peer.on(STREAM_MESSAGE, (head, in, out) -> {

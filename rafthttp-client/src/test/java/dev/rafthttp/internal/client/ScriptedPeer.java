@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 final class ScriptedPeer implements AutoCloseable {
     static final String STREAM_MSGAPP = "POST /raft/stream/msgappv2";
     static final String STREAM_MESSAGE = "POST /raft/stream/message";
+    static final String BATCH_MESSAGE = "POST /raft/stream/batch/message";
+    static final String ECHO = "POST /raft/stream/echo";
     static final String PULL_MSGAPP = "GET /raft/stream/msgapp/a1";
     static final String PULL_MESSAGE = "GET /raft/stream/message/a1";
     static final String POST = "POST /raft";
@@ -243,7 +245,9 @@ final class ScriptedPeer implements AutoCloseable {
         if (script != null) {
             return script;
         }
-        String status = request.startsWith("POST /raft/stream") ? "503 Service Unavailable" : "404 Not Found";
+        String status = request.equals(STREAM_MSGAPP) || request.equals(STREAM_MESSAGE)
+                ? "503 Service Unavailable"
+                : "404 Not Found";
         return (unscripted, in, out) -> {
             unscripted.readBody(in);
             out.write(

@@ -41,6 +41,7 @@ final class Transports {
                 .peerUrls(List.of(URI.create("http://10.0.0.1:2380"), URI.create("http://10.0.0.2:2380")))
                 .linkHeartbeatInterval(Duration.ofMillis(50))
                 .streamTimeout(Duration.ofSeconds(20))
+                .unreachableTimeout(Duration.ofSeconds(20))
                 .dialTimeout(Duration.ofSeconds(10))
                 .redial(Duration.ofMillis(10), Duration.ofMillis(40), Duration.ofMillis(100))
                 .probeInterval(Duration.ofMinutes(10));

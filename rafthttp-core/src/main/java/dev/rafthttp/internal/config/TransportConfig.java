@@ -38,6 +38,8 @@ public record TransportConfig(
         int maxPostBytes,
         Duration linkHeartbeatInterval,
         Duration streamTimeout,
+        Duration unreachableTimeout,
+        Duration proxiedStreamAge,
         Duration ackInterval,
         Duration ackIdleInterval,
         Dialect peerDialect,
@@ -56,6 +58,8 @@ public record TransportConfig(
         AccessLimits access,
         Optional<PeerTls> tls,
         Optional<TlsContext> tlsContext,
+        boolean isListenerPlain,
+        Optional<URI> forwardProxy,
         Optional<Executor> executor,
         Optional<ScheduledExecutorService> scheduler) {
 
@@ -88,6 +92,8 @@ public record TransportConfig(
         if (tls.isPresent() && tlsContext.isPresent()) {
             errors.add("both the files of peer TLS and an SSLContext are set: expected at most one of them");
         }
+        tls.ifPresent(files -> checkListener(errors, files, isListenerPlain));
+        forwardProxy.ifPresent(url -> checkForwardProxy(errors, url));
         checkVersions(errors, serverVersion, minClusterVersion);
         range(errors, "queue messages", queueMessages, 1, 1 << 20);
         range(errors, "queue bytes", queueBytes, 1, 1L << 39);
@@ -98,6 +104,8 @@ public record TransportConfig(
         range(errors, "max remotes", maxRemotes, 0, 1 << 16);
         range(errors, "link heartbeat interval", linkHeartbeatInterval);
         range(errors, "stream timeout", streamTimeout);
+        range(errors, "unreachable timeout", unreachableTimeout);
+        range(errors, "maximum age of a proxied stream", proxiedStreamAge);
         range(errors, "acknowledgement interval", ackInterval);
         range(errors, "idle acknowledgement interval", ackIdleInterval);
         range(errors, "read timeout", readTimeout);
@@ -113,11 +121,35 @@ public record TransportConfig(
         atMost(errors, "redial minimum", redialMin, "the redial maximum", redialMax);
         atMost(errors, "acknowledgement interval", ackInterval, "the idle acknowledgement interval", ackIdleInterval);
         Duration halfTimeout = streamTimeout.dividedBy(2);
+        atMost(
+                errors,
+                "idle acknowledgement interval",
+                ackIdleInterval,
+                "half the unreachable timeout",
+                unreachableTimeout.dividedBy(2));
         atMost(errors, "link heartbeat interval", linkHeartbeatInterval, "half the stream timeout", halfTimeout);
         atMost(errors, "idle acknowledgement interval", ackIdleInterval, "half the stream timeout", halfTimeout);
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException("transport configuration: " + String.join("; ", errors));
         }
+    }
+
+    private static void checkListener(List<String> errors, PeerTls files, boolean isPlain) {
+        if (isPlain && files.clientCertAuth()) {
+            errors.add(
+                    "peers that dial must show a certificate, but TLS is only for dialling: a plain listener cannot check one");
+        }
+        if (!isPlain && !files.hasCertificate()) {
+            errors.add("there is no certificate for listening with TLS: expected one, or TLS only for dialling");
+        }
+    }
+
+    private static void checkForwardProxy(List<String> errors, URI url) {
+        Optional<String> reason = "http".equalsIgnoreCase(url.getScheme())
+                ? PeerUrls.reasonAgainst(url)
+                : Optional.of("its scheme is not http");
+        reason.ifPresent(
+                why -> errors.add("forward proxy \"" + url + "\" is not of the form http://host:port: " + why));
     }
 
     private static void checkVersions(
@@ -172,7 +204,9 @@ public record TransportConfig(
         private int maxMessageBytes = HeapLimits.OF_JVM.messageBytes();
         private int maxPostBytes = HeapLimits.OF_JVM.postBytes();
         private Duration linkHeartbeatInterval = Duration.ofMillis(500);
-        private Duration streamTimeout = Duration.ofMillis(1500);
+        private Duration streamTimeout = Duration.ofSeconds(5);
+        private Duration unreachableTimeout = Duration.ofMillis(1500);
+        private Duration proxiedStreamAge = Duration.ofSeconds(25);
         private Duration ackInterval = Duration.ofMillis(100);
         private Duration ackIdleInterval = Duration.ofMillis(500);
         private Dialect peerDialect = Dialect.PUSH;
@@ -191,6 +225,8 @@ public record TransportConfig(
         private AccessLimits access = AccessLimits.OF_JVM;
         private Optional<PeerTls> tls = Optional.empty();
         private Optional<TlsContext> tlsContext = Optional.empty();
+        private boolean isListenerPlain;
+        private Optional<URI> forwardProxy = Optional.empty();
         private Optional<Executor> executor = Optional.empty();
         private Optional<ScheduledExecutorService> scheduler = Optional.empty();
 
@@ -249,6 +285,16 @@ public record TransportConfig(
 
         public Builder streamTimeout(Duration timeout) {
             this.streamTimeout = timeout;
+            return this;
+        }
+
+        public Builder unreachableTimeout(Duration timeout) {
+            this.unreachableTimeout = timeout;
+            return this;
+        }
+
+        public Builder proxiedStreamAge(Duration age) {
+            this.proxiedStreamAge = age;
             return this;
         }
 
@@ -314,11 +360,42 @@ public record TransportConfig(
 
         public Builder tls(PeerTls files) {
             this.tls = Optional.of(files);
+            this.isListenerPlain = false;
+            return this;
+        }
+
+        public Builder dialTls(PeerTls files) {
+            if (tls.isPresent() && !isListenerPlain) {
+                throw bothKinds();
+            }
+            this.tls = Optional.of(files);
+            this.isListenerPlain = true;
+            return this;
+        }
+
+        public Builder dialTls(SSLContext context) {
+            if (tlsContext.isPresent() && !isListenerPlain) {
+                throw bothKinds();
+            }
+            this.tlsContext = Optional.of(new TlsContext(context, false));
+            this.isListenerPlain = true;
+            return this;
+        }
+
+        /** The later call would silently take TLS away from the listener. */
+        private static IllegalArgumentException bothKinds() {
+            return new IllegalArgumentException(
+                    "TLS is set for listening and dialling already: expected either that, or TLS only for dialling");
+        }
+
+        public Builder forwardProxy(URI url) {
+            this.forwardProxy = Optional.of(url);
             return this;
         }
 
         public Builder sslContext(SSLContext context, boolean clientCertAuth) {
             this.tlsContext = Optional.of(new TlsContext(context, clientCertAuth));
+            this.isListenerPlain = false;
             return this;
         }
 
@@ -353,6 +430,8 @@ public record TransportConfig(
                     maxPostBytes,
                     linkHeartbeatInterval,
                     streamTimeout,
+                    unreachableTimeout,
+                    proxiedStreamAge,
                     ackInterval,
                     ackIdleInterval,
                     peerDialect,
@@ -371,6 +450,8 @@ public record TransportConfig(
                     access,
                     tls,
                     tlsContext,
+                    isListenerPlain,
+                    forwardProxy,
                     executor,
                     scheduler);
         }

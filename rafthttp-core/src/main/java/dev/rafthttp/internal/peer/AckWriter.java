@@ -127,12 +127,12 @@ public final class AckWriter {
     }
 
     private void write() {
-        // Heartbeats before messages: the response to a heartbeat counts at least the messages that came before it.
-        long heartbeats = receiver.linkHeartbeats();
-        long delivered = receiver.delivered();
+        Acknowledgement now = receiver.acknowledgement();
+        long heartbeats = now.linkHeartbeats();
+        long delivered = now.delivered();
         acks.clear();
         if (isFull) {
-            acks.putLong(delivered).putLong(receiver.refused()).putLong(heartbeats);
+            acks.putLong(delivered).putLong(now.refused()).putLong(heartbeats);
         } else {
             long count = Math.max(1, Math.min(heartbeats - answeredHeartbeats, MAX_ACKS));
             for (int i = 0; i < count; i++) {

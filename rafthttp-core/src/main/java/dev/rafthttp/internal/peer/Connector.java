@@ -17,6 +17,24 @@ public interface Connector {
      */
     DialledStream newStream(StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn);
 
+    /** Makes a push stream that goes as a series of finite posts. */
+    DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener);
+
+    /** What becomes of a stream on its way to the peer. */
+    enum Passage {
+        /** Its bytes pass in both directions, as they are written. */
+        CLEAR,
+        /** They pass, but much later than a finite request does. */
+        DELAYED,
+        /** They do not pass, although a finite request does. */
+        BLOCKED,
+        /** Nothing passes now. */
+        UNKNOWN
+    }
+
+    /** Tries whether a stream would pass, without touching those that are open. The result is given once. */
+    void tryStream(URI url, Consumer<Passage> result);
+
     /** The certificates with which a new connection would begin: equal as long as they are the same. Empty without TLS. */
     Optional<Object> certificates(URI url);
 

@@ -14,6 +14,16 @@ public interface DialledStream {
     /** In the push dialect: lets the peer take what is under way, and then ends the stream. Does nothing before it is open. */
     default void finish() {}
 
+    /** Whether the peer has said that the stream passes an HTTP proxy. Asked after it has opened. */
+    default boolean isProxied() {
+        return false;
+    }
+
+    /** Whether the request was sent, and no member has responded, so that finite posts may pass. Asked after it was refused. */
+    default boolean mayBeBlockedByProxy() {
+        return false;
+    }
+
     /** Closes the stream and its connection. Any number of times. */
     void close(Throwable cause);
 

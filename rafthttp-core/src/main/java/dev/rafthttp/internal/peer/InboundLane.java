@@ -21,6 +21,7 @@ final class InboundLane {
     /** Also read by the threads that check requests. */
     private volatile @Nullable StreamReceiver current;
 
+    private DialNumber lastDial = DialNumber.NONE;
     private @Nullable Throwable closeCause;
 
     /** @param readable asked once per stream, for a stage that is completed when the stream may be read */
@@ -40,8 +41,13 @@ final class InboundLane {
         return permit;
     }
 
-    /** Takes a new stream, and closes the one before it. */
-    void accepted(StreamReceiver receiver) {
+    /** Takes a new stream, and closes the one before it; or closes the new one, if its sender has given it up for a later one. */
+    void accepted(StreamReceiver receiver, DialNumber dial) {
+        if (dial.isBefore(lastDial)) {
+            receiver.close(new PeerUnreachableException("a later dial of the same process has arrived before it"));
+            return;
+        }
+        lastDial = dial;
         stats.accepted();
         StreamReceiver old = current;
         current = receiver;
@@ -82,6 +88,12 @@ final class InboundLane {
     @Nullable StreamReceiver open() {
         StreamReceiver receiver = current;
         return receiver == null || receiver.isClosed() ? null : receiver;
+    }
+
+    /** As {@link StreamReceiver#silenceNanos}; {@link Long#MAX_VALUE} if no stream is open. Any thread. */
+    long silenceNanos(long nowNanos) {
+        StreamReceiver receiver = open();
+        return receiver == null ? Long.MAX_VALUE : receiver.silenceNanos(nowNanos);
     }
 
     void closeStream(Throwable cause) {

@@ -30,6 +30,9 @@ public final class OutboundStream {
     /** WIRE: a reader takes a silent stream for dead after some time. etcd writes three link heartbeats within that time. */
     private static final int HEARTBEATS_PER_READ_TIMEOUT = 3;
 
+    /** In etcd's dialect, how many timeouts a write may take while the peer is heard on its own streams. */
+    private static final int STALLED_TIMEOUTS = 12;
+
     /** The stream's lane. Called in the mailbox, while the stream is attached. */
     interface Listener {
 
@@ -61,6 +64,9 @@ public final class OutboundStream {
 
     /** Acknowledgements are cumulative, so only the newest waits for the mailbox. */
     private final AtomicReference<@Nullable Acknowledgement> newest = new AtomicReference<>();
+
+    /** When the last batch that the other end has responded to was posted; null on a stream that is not in batches. */
+    private volatile @Nullable Long postedNanos;
 
     private enum State {
         NEW,
@@ -223,11 +229,24 @@ public final class OutboundStream {
 
     // What is known of the other end.
 
+    /** When the other end has last shown that it is alive; only meaningful if it sends acknowledgements. */
+    long lastProgressNanos() {
+        return lastProgressNanos;
+    }
+
     /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
         if (newest.getAndSet(ack) == null) {
             post(this::takeAcknowledgement);
         }
+    }
+
+    /**
+     * Round trips begin at this time at the earliest. A link heartbeat waits for the post before it, for anything from no time to a
+     * whole round trip, which would make a long and steady link look slow. Any thread.
+     */
+    void posted(long nanos) {
+        postedNanos = nanos;
     }
 
     private void takeAcknowledgement() {
@@ -240,17 +259,22 @@ public final class OutboundStream {
             return;
         }
         if (roundTrip > 0) {
-            stats.roundTrip(type, roundTrip);
+            Long posted = postedNanos;
+            stats.roundTrip(
+                    type, posted == null ? roundTrip : Math.max(1, Math.min(roundTrip, lastProgressNanos - posted)));
         }
         listener.changed();
     }
 
     /** Closes the stream if it is silent. A link heartbeat is due also while messages flow, because its round trip is measured. */
-    void tick(long now, boolean mayCut) {
+    void tick(long now, boolean mayCut, boolean isPeerHeard) {
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
         // complete.
         long silence = acknowledged || hasPiece() ? now - lastProgressNanos : 0;
-        if (mayCut && silence >= timeoutNanos) {
+        // The kernel takes bytes only when a third of its buffer is free, so a slow link looks stalled. A peer that
+        // still sends is alive.
+        boolean isSlowLink = !acknowledged && isPeerHeard && silence < STALLED_TIMEOUTS * timeoutNanos;
+        if (mayCut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
             String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
             listener.ended(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
         } else if (now - lastHeartbeatNanos >= heartbeatNanos) {

@@ -23,6 +23,7 @@ import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.internal.stats.FailureDetector;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -100,11 +101,21 @@ public final class Peer {
     private final Mailbox mailbox;
     private final Mailbox bulk;
 
+    /** The streams of batches that the peer has opened, by type and ID. Closed ones stay until it opens the next. */
+    private final Map<String, BatchReceiver> batches = new ConcurrentHashMap<>();
+
     private volatile boolean paused;
     private volatile boolean closed;
 
-    /** Belongs to the mailbox. */
+    private enum Suspicion {
+        NONE,
+        REPORTED,
+        INACTIVE
+    }
+
+    // These belong to the mailbox.
     private Cancellable ticks = Cancellable.NONE;
+    private Suspicion suspicion = Suspicion.NONE;
 
     // These belong to the timer.
     private long lastTickNanos;
@@ -189,12 +200,49 @@ public final class Peer {
         lateTicks = now - lastTickNanos > 2 * period ? lateTicks + 1 : 0;
         lastTickNanos = now;
         boolean mayCut = lateTicks == 0 || lateTicks > MAX_LATE_TICKS;
-        message.tick(now, mayCut);
+        long inboundSilence = Math.min(
+                inbound(StreamType.MSGAPP).silenceNanos(now),
+                inbound(StreamType.MESSAGE).silenceNanos(now));
+        boolean isHeard = inboundSilence < environment.config().readTimeout().toNanos();
+        message.tick(now, mayCut, isHeard);
         mailbox.execute(() -> {
+            watch(
+                    dialect == Dialect.PUSH
+                            ? Math.min(msgApp.silenceNanos(now), message.silenceNanos(now))
+                            : inboundSilence,
+                    mayCut);
             inbound.values().forEach(lane -> lane.tick(now, mayCut));
             stats.evaluate();
         });
-        msgApp.tick(now, mayCut);
+        msgApp.tick(now, mayCut, isHeard);
+    }
+
+    /** Reports a peer that is silent on all streams that should bring something, long before they are closed. */
+    private void watch(long silenceNanos, boolean mayReport) {
+        if (silenceNanos == Long.MAX_VALUE) {
+            // The loss of its streams has been reported.
+            return;
+        }
+        long report = stats.detector().reportNanos(dialect);
+        if (silenceNanos < report) {
+            if (suspicion != Suspicion.NONE) {
+                stats.responsive();
+            }
+            suspicion = Suspicion.NONE;
+            return;
+        }
+        if (mayReport && suspicion == Suspicion.NONE) {
+            suspicion = Suspicion.REPORTED;
+            stats.silent();
+        }
+        // In etcd's dialect one late link heartbeat is enough for a report. The status waits for the second.
+        long inactive = dialect == Dialect.PUSH
+                ? report
+                : Math.min(2 * report, environment.config().readTimeout().toNanos() / 10 * 9);
+        if (mayReport && suspicion == Suspicion.REPORTED && silenceNanos >= inactive) {
+            suspicion = Suspicion.INACTIVE;
+            stats.unresponsive(silenceNanos);
+        }
     }
 
     /**
@@ -246,6 +294,11 @@ public final class Peer {
             return RaftCallback.TAKEN;
         }
         return writer.offerWithBackpressure(m, bytes, MessageClass.of(m.getType()));
+    }
+
+    /** The lane that a message would take now. */
+    public Lane laneOf(Message m) {
+        return lane(m.getType(), DecodedSize.weight(m));
     }
 
     /** Chooses the lane of a message, only by its type, its size and the state of the streams. */
@@ -310,6 +363,7 @@ public final class Peer {
      * @param acknowledged whether the peer sends acknowledgements. If it does, silence means that it is dead
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
+        stats.batched(type, sink instanceof BatchSender);
         return writer(type).attach(sink, encoder(type), acknowledged);
     }
 
@@ -424,14 +478,42 @@ public final class Peer {
      * @throws PeerUnreachableException if this peer has been removed meanwhile
      */
     public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence) {
+        return accept(type, stream, maxSilence, DialNumber.NONE);
+    }
+
+    /** The same for a stream that the peer has dialled. It is closed instead if a later dial has overtaken it. */
+    public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence, DialNumber dial) {
         if (closed) {
             throw new PeerUnreachableException("peer " + id + " has been removed");
         }
         InboundLane lane = inbound(type);
         StreamReceiver receiver = new StreamReceiver(
                 inbox, stats, lane, mailbox, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
-        mailbox.execute(() -> lane.accepted(receiver));
+        mailbox.execute(() -> lane.accepted(receiver, dial));
         return receiver;
+    }
+
+    /**
+     * Accepts a stream that the peer sends as a series of finite posts; otherwise as {@link #accept}.
+     *
+     * @param id by which its later posts name it
+     */
+    public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial) {
+        BatchReceiver receiver = new BatchReceiver(
+                environment, stream -> accept(type, stream, environment.config().streamTimeout(), dial));
+        batches.values().removeIf(BatchReceiver::isClosed);
+        batches.put(type + id, receiver);
+        return receiver;
+    }
+
+    /** The stream that {@link #acceptBatches} has accepted under an ID, if it is still known. */
+    public Optional<BatchReceiver> batches(StreamType type, String id) {
+        return Optional.ofNullable(batches.get(type + id));
+    }
+
+    /** The timeouts towards the peer. */
+    public FailureDetector detector() {
+        return stats.detector();
     }
 
     /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */

@@ -11,6 +11,7 @@ import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends messages to a peer in one post each: MsgSnap always, and other messages while no stream is attached; etcd's
- * {@code pipeline}. Posts may overtake each other.
+ * {@code pipeline}. Posts may overtake each other. Urgent messages come first, and entries leave them a part of the queue and one post.
  *
  * <p>Any thread may call the methods that are not private. The state belongs to the mailbox.
  */
@@ -38,10 +39,11 @@ final class Pipeline {
     /** Also read for the status. */
     private final AtomicInteger inFlight = new AtomicInteger();
 
+    private int bulkInFlight;
     private boolean closed;
 
     Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
-        this.queue = new SendQueue(config.pipelineQueue(), config.queueBytes(), false);
+        this.queue = new SendQueue(config.pipelineQueue(), config.queueBytes(), true);
         this.maxInFlight = config.pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
@@ -53,11 +55,15 @@ final class Pipeline {
 
     /** Queues a message, and posts it if fewer than the limit are under way. Returns false if the queue is full. */
     boolean offer(Message message, int bytes) {
-        if (!queue.offer(message, bytes, MessageClass.URGENT)) {
+        if (!queue.offer(message, bytes, classOf(message))) {
             return false;
         }
         flusher.signal();
         return true;
+    }
+
+    private static MessageClass classOf(Message message) {
+        return message.getType() == MessageType.MsgSnap ? MessageClass.BULK : MessageClass.of(message.getType());
     }
 
     /** Drops the messages that are queued, and all that still come. Posts under way end when the HTTP client is closed. */
@@ -75,7 +81,7 @@ final class Pipeline {
 
     private boolean step() {
         while (closed || inFlight.get() < maxInFlight) {
-            Message message = queue.poll();
+            Message message = queue.poll(closed || bulkInFlight < Math.max(1, maxInFlight - 1));
             if (message == null) {
                 break;
             }
@@ -93,6 +99,7 @@ final class Pipeline {
         Post post = new Post(message, urls.pick(), clock.nanoTime());
         // Under way before it leaves the queue, so that the status never misses it.
         inFlight.incrementAndGet();
+        bulkInFlight += post.isBulk() ? 1 : 0;
         queue.release();
         try {
             poster.post(post.url, message, post);
@@ -116,6 +123,10 @@ final class Pipeline {
             this.message = message;
             this.url = url;
             this.startNanos = startNanos;
+        }
+
+        boolean isBulk() {
+            return classOf(message) == MessageClass.BULK;
         }
 
         @Override
@@ -153,6 +164,7 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!over) {
                     over = true;
+                    bulkInFlight -= isBulk() ? 1 : 0;
                     flusher.signal();
                     try {
                         outcome.run();

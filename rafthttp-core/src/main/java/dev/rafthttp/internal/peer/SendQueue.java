@@ -168,8 +168,13 @@ public final class SendQueue {
      * none. Its room is not free before {@link #release}.
      */
     public @Nullable Message poll() {
+        return poll(true);
+    }
+
+    /** As {@link #poll()}, but takes a bulk message only if it may. */
+    @Nullable Message poll(boolean mayTakeBulk) {
         Message next = urgent.poll();
-        if (next == null) {
+        if (next == null && mayTakeBulk) {
             next = bulk.poll();
         }
         if (next != null) {

@@ -6,6 +6,8 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.peer.Connector.Passage;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -16,12 +18,14 @@ import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.RefusalResponse;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +36,12 @@ import org.slf4j.LoggerFactory;
  * the peer's. The dialer dials, and dials again whenever the stream has ended. In a relay the coupler decides when to dial.
  *
  * <p>Called in the peer's mailbox, which owns the state.
+ *
+ * <h2>Proxies</h2>
+ *
+ * If a push stream is not accepted and no member has said why, the same dial goes on with {@linkplain BatchSender finite posts}, and
+ * messages wait meanwhile. While those are in use, and when a stream has passed a proxy, the dialer tries whether streams pass, and
+ * changes between the two without a loss. A stream that passes a proxy is also renewed before the proxy would end it.
  *
  * <h2>Renewal</h2>
  *
@@ -58,6 +68,17 @@ final class StreamDialer {
     /** Lines per outage. More reasons tell nothing new, and a peer may word each of its responses in another way. */
     private static final int MAX_LOGGED_REFUSALS = 6;
 
+    /** The pause between two trials of a stream doubles up to the longest. To correct a proxy takes a person minutes. */
+    private static final long FIRST_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);
+
+    /** No proxy ends requests sooner. */
+    private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** With these a proxy says that the peer is down. */
+    private static final Set<Integer> GATEWAY_ERRORS = Set.of(502, 503, 504);
+
     private static final Pattern MILLIS = Pattern.compile("\\d+ ms");
 
     private final PeerEnvironment environment;
@@ -79,6 +100,19 @@ final class StreamDialer {
     private boolean closed;
     private boolean renewing;
     private Cancellable redial = Cancellable.NONE;
+
+    /** Whether the next dial begins with finite posts. */
+    private boolean prefersBatches;
+
+    /** What the log has last said about streams to the peer. */
+    private Passage loggedPassage = Passage.CLEAR;
+
+    private long nextTrialNanos;
+    private long trialPauseNanos = FIRST_TRIAL_PAUSE_NANOS;
+    private long maxAgeNanos;
+
+    /** The age at which the last stream through a proxy was lost. */
+    private long lostAgeNanos;
 
     /**
      * How long the next dial may take, in dial timeouts. It doubles when a dial has used up its time. A busy peer accepts late; if
@@ -110,6 +144,8 @@ final class StreamDialer {
         this.backoff = peer.dialect() == Dialect.PUSH
                 ? new Backoff(config.redialMin().toNanos(), config.redialMax().toNanos(), environment.random())
                 : new Backoff(pull, pull, environment.random());
+        this.nextTrialNanos = environment.scheduler().nanoTime();
+        this.maxAgeNanos = config.proxiedStreamAge().toNanos();
         this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
     }
 
@@ -124,31 +160,46 @@ final class StreamDialer {
     void dial() {
         wanted = current != null;
         if (current == null && !closed) {
-            current = new Attempt();
-            current.turn.complete(null);
-            current.open();
+            begin(new Attempt(peer.urls().pick(), prefersBatches, null));
         }
+    }
+
+    private void begin(Attempt attempt) {
+        current = attempt;
+        attempt.turn.complete(null);
+        attempt.open();
     }
 
     private Cancellable after(long nanos, Runnable event) {
         return environment.scheduler().schedule(() -> peer.mailbox().execute(event), nanos);
     }
 
+    /** A stream that a proxy may have blocked: why it was refused, and how long that took. */
+    private record Blocked(RaftTransportException cause, long tookNanos) {}
+
     /** One dial, and the stream that it opens. */
     private final class Attempt implements DialledStream.Listener {
 
-        private final URI url = peer.urls().pick();
+        private final URI url;
+        private final boolean isBatched;
+
+        /** The stream that was refused earlier in the same dial, and why; null if there is none. */
+        private final @Nullable Blocked blocked;
+
         private final long startNanos = environment.scheduler().nanoTime();
         private Optional<Object> certificates = Optional.empty();
 
         /** The names by which the peer's certificate is checked. */
-        private final List<String> names = namesAt(url);
+        private final List<String> names;
 
         private final CompletableFuture<Void> turn = new CompletableFuture<>();
         private @Nullable DialledStream stream;
         private Cancellable deadline = Cancellable.NONE;
+        private long openedNanos;
+        private final List<Cancellable> timers = new ArrayList<>();
         private boolean isOpen;
         private boolean isOver;
+        private boolean isAbandoned;
         private boolean isNearKeyLimit;
 
         /** In the push dialect: whether the stream was finished, so that the next is dialled without a pause. */
@@ -157,6 +208,13 @@ final class StreamDialer {
         /** In etcd's dialect: the stream that was dialled to replace this one. Also read by the stream's reader. */
         private volatile @Nullable Attempt successor;
 
+        Attempt(URI url, boolean isBatched, @Nullable Blocked blocked) {
+            this.url = url;
+            this.isBatched = isBatched;
+            this.blocked = blocked;
+            this.names = namesAt(url);
+        }
+
         void open() {
             try {
                 certificates = connector.certificates(url);
@@ -164,10 +222,11 @@ final class StreamDialer {
                     firstCertificates = certificates;
                 }
 
-                DialledStream dialled = connector.newStream(type, url, this, turn);
+                DialledStream dialled =
+                        isBatched ? connector.newBatches(type, url, this) : connector.newStream(type, url, this, turn);
                 stream = dialled;
-                Duration limit = config.dialTimeout().multipliedBy(patience);
-                deadline = after(limit.toNanos(), () -> dialled.dialTimedOut(limit.toMillis()));
+                long limit = peer.detector().dialNanos(config.dialTimeout().toNanos() * patience);
+                deadline = after(limit, () -> dialled.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(limit)));
                 dialled.open();
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
@@ -177,9 +236,25 @@ final class StreamDialer {
         }
 
         void close(Throwable cause) {
+            isAbandoned = true;
             if (stream != null) {
                 stream.close(cause);
             }
+        }
+
+        /** In the push dialect: ends the stream without a loss. The next one is dialled at once. */
+        void finish() {
+            isFinished = true;
+            Objects.requireNonNull(stream).finish();
+        }
+
+        boolean isProxied() {
+            return stream != null && stream.isProxied();
+        }
+
+        /** Runs an event later, unless the stream has ended by then. */
+        void later(long nanos, Runnable event) {
+            timers.add(environment.scheduler().schedule(() -> post(event), nanos));
         }
 
         private void post(Runnable event) {
@@ -194,6 +269,7 @@ final class StreamDialer {
             post(() -> {
                 isOver = true;
                 deadline.cancel();
+                timers.forEach(Cancellable::cancel);
                 event.run();
             });
         }
@@ -240,12 +316,89 @@ final class StreamDialer {
                     attempt.certificates.orElse("no certificates"));
         }
         acceptedCertificates = attempt.certificates;
+        attempt.openedNanos = environment.scheduler().nanoTime();
+        prefersBatches = attempt.isBatched;
+        if (attempt.isProxied()) {
+            // Not both lanes at the same moment.
+            attempt.later(maxAgeNanos - environment.random().nextLong(maxAgeNanos / 5 + 1), attempt::finish);
+        }
+        if (attempt.isBatched || attempt.isProxied()) {
+            scheduleTrial(attempt);
+        } else {
+            // No proxy is known. If a later dial is only slow, the next trial must not be minutes away.
+            nextTrialNanos = attempt.openedNanos;
+            trialPauseNanos = FIRST_TRIAL_PAUSE_NANOS;
+            logPassage(attempt, Passage.CLEAR);
+        }
     }
 
+    // Proxies.
+
+    private void scheduleTrial(Attempt attempt) {
+        attempt.later(nextTrialNanos - environment.scheduler().nanoTime(), () -> {
+            nextTrialNanos = environment.scheduler().nanoTime() + trialPauseNanos;
+            trialPauseNanos = Math.min(2 * trialPauseNanos, MAX_TRIAL_PAUSE_NANOS);
+            connector.tryStream(attempt.url, passage -> attempt.post(() -> onTrial(attempt, passage)));
+        });
+    }
+
+    private void onTrial(Attempt attempt, Passage passage) {
+        if (passage != Passage.UNKNOWN) {
+            logPassage(attempt, passage);
+            prefersBatches = passage != Passage.CLEAR;
+        }
+        if (prefersBatches != attempt.isBatched) {
+            attempt.finish();
+        } else if (attempt.isBatched) {
+            attempt.timers.clear();
+            scheduleTrial(attempt);
+        }
+    }
+
+    /** One line per peer and change: both lanes take the same way. */
+    private void logPassage(Attempt attempt, Passage passage) {
+        if (passage == loggedPassage || type != StreamType.MESSAGE) {
+            return;
+        }
+        loggedPassage = passage;
+        if (passage == Passage.CLEAR) {
+            LOG.info("streams to peer {} at {} pass again", peer.id(), attempt.url);
+            return;
+        }
+        LOG.warn(
+                "messages to peer {} at {} go in batches of finite posts, because a proxy {}",
+                peer.id(),
+                attempt.url,
+                passage == Passage.DELAYED
+                        ? "delays the chunks of a stream. HAProxy needs: option http-no-delay"
+                        : "buffers a stream, or does not respond before the end of its request. nginx needs: proxy_http_version 1.1; proxy_request_buffering off; client_max_body_size 0. Apache httpd cannot pass a stream");
+    }
+
+    /** Two streams that are lost at the same age show the limit of a proxy. */
+    private void learnMaxAge(Attempt lost) {
+        long age = environment.scheduler().nanoTime() - lost.openedNanos;
+        if (age > MIN_AGE_NANOS && Math.abs(age - lostAgeNanos) < age / 10) {
+            maxAgeNanos = Math.min(maxAgeNanos, age / 4 * 3);
+            LOG.info(
+                    "a proxy ends the {} stream to peer {} after {} ms; it is renewed earlier from now on",
+                    type.label(),
+                    peer.id(),
+                    TimeUnit.NANOSECONDS.toMillis(age));
+        }
+        lostAgeNanos = age;
+    }
+
+    // Ends.
+
     private void onLost(Attempt attempt) {
+        if (attempt.isProxied() && !attempt.isFinished) {
+            learnMaxAge(attempt);
+        }
         loggedRefusals.clear();
         backoff.reset();
-        patience = Math.max(1, patience / 2);
+        // A peer that has just ended a stream properly is alive, and a dial that is given up drops the messages that
+        // wait.
+        patience = attempt.isFinished ? MAX_PATIENCE : Math.max(1, patience / 2);
         Attempt successor = attempt.successor;
         if (successor == null) {
             idle(attempt.isFinished ? 0 : backoff.nextNanos());
@@ -265,11 +418,39 @@ final class StreamDialer {
             notRenewed(cause);
             return;
         }
+        long took = environment.scheduler().nanoTime() - attempt.startNanos;
+
+        if (!attempt.isAbandoned && attempt.stream != null && attempt.stream.mayBeBlockedByProxy()) {
+            begin(new Attempt(attempt.url, true, new Blocked(cause, took)));
+            return;
+        }
+        RefusalResponse response = cause.getCause() instanceof RefusalResponse given ? given : null;
+        boolean isMembersReason = response != null && isMembersReason(response);
+        if (response != null && !isMembersReason && !GATEWAY_ERRORS.contains(response.status())) {
+            // It may no longer know batches, and need not name its cluster when it does not know a path.
+            prefersBatches = false;
+        }
+        Blocked first = attempt.blocked;
+        if (first == null || isMembersReason) {
+            dialFailed(attempt, cause, took);
+        } else {
+            dialFailed(attempt, first.cause, first.tookNanos);
+        }
+    }
+
+    /** Whether a member has refused for a reason of its own, and not because it does not know the path. */
+    private static boolean isMembersReason(RefusalResponse response) {
+        boolean isUnknownPath = response.status() == Refusal.METHOD_NOT_ALLOWED.status()
+                || (response.status() == Refusal.NOT_FOUND.status()
+                        && !response.body().startsWith(Protocol.SENDER_NOT_FOUND));
+        return response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath;
+    }
+
+    private void dialFailed(Attempt attempt, RaftTransportException cause, long took) {
         renewing = false;
         misdirected = cause instanceof ClusterMismatchException
                 || (cause.getCause() instanceof RefusalResponse response
                         && !Refusal.isFromMember(config.clusterId(), response::header));
-        long took = environment.scheduler().nanoTime() - attempt.startNanos;
         patience = took < config.dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
         logOncePerOutage(attempt.url, cause);
         if (cause instanceof RemovedMemberException removed) {
@@ -399,12 +580,9 @@ final class StreamDialer {
         } else if (peer.dialect() == Dialect.PUSH) {
             connector.verifyCertificates(
                     peer.urls().pick(),
-                    refusal -> old.post(() -> refusal.ifPresentOrElse(this::notRenewed, () -> {
-                        old.isFinished = true;
-                        Objects.requireNonNull(old.stream).finish();
-                    })));
+                    refusal -> old.post(() -> refusal.ifPresentOrElse(this::notRenewed, old::finish)));
         } else {
-            Attempt next = new Attempt();
+            Attempt next = new Attempt(peer.urls().pick(), false, null);
             old.successor = next;
             next.open();
         }

@@ -247,12 +247,15 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         if (writer != null) {
             writer.tick(nowNanos);
         }
-        if (mayCut && !receiving) {
-            long silence = nowNanos - waitingSinceNanos;
-            if (silence >= maxSilenceNanos) {
-                close(new PeerUnreachableException("no byte for " + silence / 1_000_000 + " ms"));
-            }
+        long silence = silenceNanos(nowNanos);
+        if (mayCut && silence >= stats.detector().closeNanos(maxSilenceNanos)) {
+            close(new PeerUnreachableException("no byte for " + silence / 1_000_000 + " ms"));
         }
+    }
+
+    /** For how long the stream has been ready to read, and has brought nothing. */
+    long silenceNanos(long nowNanos) {
+        return receiving ? 0 : nowNanos - waitingSinceNanos;
     }
 
     private void acknowledge() {
@@ -317,6 +320,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** How many messages of this stream have been dropped instead. */
     public long refused() {
         return refused.get();
+    }
+
+    /** What an acknowledgement says now. */
+    Acknowledgement acknowledgement() {
+        // Heartbeats before messages: the response to a heartbeat counts at least the messages that came before it.
+        long heartbeats = linkHeartbeats();
+        return new Acknowledgement(delivered(), refused(), heartbeats);
     }
 
     /** How many link heartbeats this stream has brought. */

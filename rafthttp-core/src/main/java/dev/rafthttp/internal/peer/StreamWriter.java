@@ -64,6 +64,7 @@ final class StreamWriter {
     private volatile Phase phase;
     private volatile long lastWriteNanos;
     private volatile long underWay;
+    private volatile long heardNanos;
 
     private @Nullable OutboundStream current;
 
@@ -224,6 +225,7 @@ final class StreamWriter {
             end(current, new PeerUnreachableException("replaced by a newer stream of the same kind"), Phase.CONNECTING);
         }
         current = stream;
+        heardNanos = clock.nanoTime();
         phase = Phase.ATTACHED;
         writesInARow = 0;
         stream.opened();
@@ -244,6 +246,7 @@ final class StreamWriter {
 
         @Override
         public void changed() {
+            heardNanos = Objects.requireNonNull(current).lastProgressNanos();
             underWay = Objects.requireNonNull(current).underWay();
             flusher.signal();
         }
@@ -309,18 +312,24 @@ final class StreamWriter {
      *
      * @param nowNanos the time of this call. All signs of life before it are handled first, however long the mailbox waits
      * @param mayCut false if this process itself has just paused, because then a silent peer may be alive
+     * @param isPeerHeard whether the streams from the peer bring something
      */
-    void tick(long nowNanos, boolean mayCut) {
+    void tick(long nowNanos, boolean mayCut, boolean isPeerHeard) {
         mailbox.execute(() -> {
             if (current != null) {
                 stats.waited(type, age.at(nowNanos));
-                current.tick(nowNanos, mayCut);
+                current.tick(nowNanos, mayCut, isPeerHeard);
             } else if (mayCut
                     && unattached == Phase.DETACHED
                     && nowNanos - endedNanos >= config.dialTimeout().toNanos()) {
                 detachIfUnattached();
             }
         });
+    }
+
+    /** For how long a push stream has had no acknowledgement; {@link Long#MAX_VALUE} if none is attached. */
+    long silenceNanos(long nowNanos) {
+        return isAttached() ? nowNanos - heardNanos : Long.MAX_VALUE;
     }
 
     /** The lane at this moment. */

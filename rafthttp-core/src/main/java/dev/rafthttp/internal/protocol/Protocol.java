@@ -31,6 +31,39 @@ public final class Protocol {
     /** etcd's dialect: the same for message frames. */
     public static final String PULL_MESSAGE_PATH = STREAM_PATH + "/message";
 
+    /** Push dialect: followed by {@code msgappv2} or {@code message}, a finite post with the next bytes of such a stream. */
+    public static final String BATCH_PATH = STREAM_PATH + "/batch/";
+
+    /** Push dialect: a stream whose few bytes come back, which shows whether streams pass what is between the members. */
+    public static final String ECHO_PATH = STREAM_PATH + "/echo";
+
+    /** The largest body of a batch. Half of the 1 MB to which proxies commonly limit bodies. */
+    public static final int MAX_BATCH_BYTES = 512 << 10;
+
+    /** The most bytes that an echo returns. */
+    public static final int MAX_ECHO_BYTES = 16;
+
+    /** In the request that opens a push stream: a decimal number, higher for each dial of the same {@link #INSTANCE}. */
+    public static final String DIAL = "X-Rafthttp-Dial";
+
+    /** In a batch: names the stream that it belongs to, with 1 to 64 letters, digits and hyphens. */
+    public static final String STREAM_ID = "X-Rafthttp-Stream";
+
+    /** In a batch: how many bytes of the stream came before it, in decimal. */
+    public static final String OFFSET = "X-Rafthttp-Offset";
+
+    /** In a batch: {@code first} if it opens the stream, {@code last} if it ends it. Neither has a body. */
+    public static final String POSITION = "X-Rafthttp-Position";
+
+    /** In the response to a batch: the three numbers of {@link #FULL_ACKS}, in decimal, separated by blanks. */
+    public static final String ACK = "X-Rafthttp-Ack";
+
+    /** In the response to a push stream: {@code true} if its request has passed an HTTP proxy. */
+    public static final String PROXIED = "X-Rafthttp-Proxied";
+
+    /** With the value {@code no}, makes nginx pass a response on as it comes. */
+    public static final String ACCEL_BUFFERING = "X-Accel-Buffering";
+
     /** The sender's member ID. */
     public static final String SERVER_FROM = "X-Server-From";
     /** The sender's version, in requests and in the responses of streams. */
@@ -100,6 +133,16 @@ public final class Protocol {
     public static final String MEMBER_CONTESTED = "two processes say that they are this member";
 
     private Protocol() {}
+
+    /** In the push dialect, the path of a stream. */
+    public static String pushPath(StreamType type) {
+        return type == StreamType.MSGAPP ? PUSH_MSGAPP_PATH : PUSH_MESSAGE_PATH;
+    }
+
+    /** In the push dialect, the path of a stream's batches. */
+    public static String batchPath(StreamType type) {
+        return BATCH_PATH + (type == StreamType.MSGAPP ? "msgappv2" : "message");
+    }
 
     /** In etcd's dialect, the path at which {@code reader} asks a peer for a stream. */
     public static String pullPath(StreamType type, MemberId reader) {

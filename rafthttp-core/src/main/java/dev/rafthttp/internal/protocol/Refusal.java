@@ -44,6 +44,10 @@ public enum Refusal {
     BODY_ENCODED(415, "Unsupported Media Type"),
     // WIRE: the one 403. In etcd the server refuses a post, not the transport, with other words and another status.
     POST_FROM_REMOVED_MEMBER(403, Protocol.POST_FROM_REMOVED_MEMBER, Meaning.REMOVED),
+    INVALID_BATCH(400, "invalid batch"),
+    UNKNOWN_STREAM(409, "no such stream"),
+    OFFSET_MISMATCH(409, "offset mismatch"),
+
     POST_TOO_LARGE(413, "raft message too large", Meaning.TOO_LARGE),
     POST_OUT_OF_MEMORY(503, "no memory for the raft message"),
     POST_UNREADABLE(400, "error reading raft message"),

@@ -38,6 +38,17 @@ final class Activity {
         begin();
     }
 
+    /** The peer is silent. Its streams may stay open, but it is not active before it has been heard again. */
+    synchronized void unresponsive() {
+        end();
+    }
+
+    synchronized void responsive() {
+        if (attachedStreams > 0) {
+            begin();
+        }
+    }
+
     synchronized void postFailed() {
         if (attachedStreams == 0) {
             end();

@@ -58,6 +58,7 @@ final class LaneCounters {
     /** The lane's status now. The parameters are what only the lane's owner knows. */
     LaneStatus status(
             boolean attached,
+            boolean batched,
             int queuedMessages,
             long queuedBytes,
             long underWay,
@@ -68,6 +69,7 @@ final class LaneCounters {
         long inDoubtSoFar = inDoubt.get();
         return new LaneStatus(
                 attached,
+                batched,
                 queuedMessages,
                 queuedBytes,
                 underWay,

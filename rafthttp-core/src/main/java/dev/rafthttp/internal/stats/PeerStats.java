@@ -66,6 +66,7 @@ public class PeerStats {
     private final UnreachableReporter outage;
     private final SlowPeerDetector delay;
     private final DropLog dropLog;
+    private final FailureDetector detector;
     private final LogLimiter processLog;
     private volatile boolean closed;
     private volatile @Nullable ProbeStatus probe;
@@ -78,6 +79,7 @@ public class PeerStats {
         private final LaneCounters counters = new LaneCounters();
         private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
         private final LogLimiter streamLog;
+        private volatile boolean batched;
 
         LaneStats(Clock clock) {
             streamLog = new LogLimiter(clock::nanoTime, STREAM_LINES);
@@ -112,6 +114,7 @@ public class PeerStats {
         this.outage =
                 new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
         this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
+        this.detector = new FailureDetector(config);
         this.dropLog = new DropLog(config.memberId(), peer, scheduler);
         this.processLog = new LogLimiter(scheduler::nanoTime);
     }
@@ -258,6 +261,9 @@ public class PeerStats {
         }
         lane(type.lane()).roundTrips.record(nanos);
         delay.roundTrip(type.lane(), nanos);
+        if (type == StreamType.MESSAGE) {
+            detector.measured(nanos);
+        }
         listeners.tell(each -> each.roundTrip(type.lane(), nanos));
     }
 
@@ -460,6 +466,40 @@ public class PeerStats {
         }
     }
 
+    /** The timeouts that follow from the round trips. */
+    public FailureDetector detector() {
+        return detector;
+    }
+
+    /** The peer's streams are open, but it has been silent for so long that Raft should know. */
+    public void silent() {
+        if (!closed) {
+            outage.lost();
+        }
+    }
+
+    /** The peer has been silent for so long that it no longer counts as active. */
+    public void unresponsive(long silenceNanos) {
+        activity.unresponsive();
+        streamLine(StreamType.MESSAGE)
+                .ifPresent(end -> LOG.warn(
+                        "peer {} has been silent for {} ms, although its streams are open{}",
+                        peer,
+                        silenceNanos / 1_000_000,
+                        end));
+    }
+
+    /** A peer that was {@link #silent} has been heard again. */
+    public void responsive() {
+        activity.responsive();
+        outageEnded();
+    }
+
+    /** Whether the stream that is about to be attached to a lane consists of finite posts. */
+    public void batched(StreamType type, boolean isBatched) {
+        lane(type.lane()).batched = isBatched;
+    }
+
     /** The peer was probed. */
     public void probed(ProbeStatus status) {
         probe = status;
@@ -467,6 +507,7 @@ public class PeerStats {
             listeners.tell(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
             if (!hasStreamRoundTrips) { // Nothing else shows a round trip.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
+                detector.measured(status.roundTripNanos());
             }
         }
     }
@@ -537,6 +578,7 @@ public class PeerStats {
         LaneStats own = lane(lane);
         return own.counters.status(
                 attached,
+                attached && own.batched,
                 queuedMessages,
                 queuedBytes,
                 underWay,

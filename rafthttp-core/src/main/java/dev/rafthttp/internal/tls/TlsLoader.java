@@ -31,8 +31,9 @@ final class TlsLoader {
     }
 
     TlsMaterial load() throws TlsFilesException {
-        Optional<PemFile> certificatePem = read(TlsFile.CERTIFICATE, tls.certFile());
-        Optional<PemFile> keyPem = read(TlsFile.KEY, tls.keyFile());
+        Optional<PemFile> certificatePem =
+                tls.hasCertificate() ? read(TlsFile.CERTIFICATE, tls.certFile()) : Optional.empty();
+        Optional<PemFile> keyPem = tls.hasCertificate() ? read(TlsFile.KEY, tls.keyFile()) : Optional.empty();
         Optional<PemFile> trustedPem = tls.trustedCaFile().flatMap(path -> read(TlsFile.TRUSTED_CA, path));
         List<X509Certificate> chain = certificates(TlsFile.CERTIFICATE, tls.certFile(), certificatePem);
         PrivateKey key = chain.isEmpty() ? null : key(keyPem, chain.get(0));
@@ -41,13 +42,13 @@ final class TlsLoader {
                 .orElse(List.of());
         RevokedCertificates revoked =
                 tls.crlFile().map(path -> revoked(path, trusted)).orElse(RevokedCertificates.NONE);
-        if (key == null || !errors.isEmpty()) {
+        if (!errors.isEmpty()) {
             throw new TlsFilesException(new ArrayList<>(errors.values()));
         }
         return new TlsMaterial(
                 fingerprint(),
-                chain.get(0),
-                new OwnCertificate(chain, key),
+                chain.stream().findFirst(),
+                key == null ? List.of() : List.of(new OwnCertificate(chain, key)),
                 PeerTrust.of(trusted, tls.allowed(), revoked));
     }
 
@@ -55,8 +56,10 @@ final class TlsLoader {
     static Optional<String> fingerprint(PeerTls tls) {
         TlsLoader reader = new TlsLoader(tls);
         try {
-            reader.content(TlsFile.CERTIFICATE, tls.certFile());
-            reader.content(TlsFile.KEY, tls.keyFile());
+            if (tls.hasCertificate()) {
+                reader.content(TlsFile.CERTIFICATE, tls.certFile());
+                reader.content(TlsFile.KEY, tls.keyFile());
+            }
             if (tls.trustedCaFile().isPresent()) {
                 reader.content(TlsFile.TRUSTED_CA, tls.trustedCaFile().get());
             }

@@ -11,14 +11,14 @@ import javax.net.ssl.SSLContext;
 /** What the files of peer TLS held at one moment. Immutable. */
 public final class TlsMaterial {
     private final String fingerprint;
-    private final X509Certificate certificate;
-    private final KeyManager own;
+    private final Optional<X509Certificate> certificate;
+    private final KeyManager[] own;
     private final PeerTrust trust;
 
-    TlsMaterial(String fingerprint, X509Certificate certificate, KeyManager own, PeerTrust trust) {
+    TlsMaterial(String fingerprint, Optional<X509Certificate> certificate, List<KeyManager> own, PeerTrust trust) {
         this.fingerprint = fingerprint;
         this.certificate = certificate;
-        this.own = own;
+        this.own = own.toArray(KeyManager[]::new);
         this.trust = trust;
     }
 
@@ -58,18 +58,25 @@ public final class TlsMaterial {
         return trust.refusal(chain, false, false);
     }
 
-    /** This member's certificate. */
+    /** This member's certificate, which it {@linkplain #hasCertificate must have}. */
     public X509Certificate certificate() {
-        return certificate;
+        return certificate.orElseThrow();
+    }
+
+    /** False if TLS is used only to verify the peers that are dialled. */
+    public boolean hasCertificate() {
+        return certificate.isPresent();
     }
 
     /** Why peers refuse this member's certificate at this time, with its dates; empty if it is valid. */
     public Optional<String> invalidity() {
         try {
-            certificate.checkValidity();
+            if (hasCertificate()) {
+                certificate().checkValidity();
+            }
             return Optional.empty();
         } catch (CertificateException notNow) {
-            return Optional.of(Certificates.validity(certificate));
+            return Optional.of(Certificates.validity(certificate()));
         }
     }
 

@@ -157,6 +157,10 @@ public final class TlsReloader {
         users.forEach(user -> user.accept(found.newContext()));
         // Last, so that no connection is taken for a new one that began with the earlier files.
         material = found;
+        if (!found.hasCertificate()) {
+            LOG.info("new connections use the changed CAs or CRLs");
+            return;
+        }
         LOG.info(
                 "new connections use the certificate of {}, serial number {}, valid until {}, from {}",
                 found.certificate().getSubjectX500Principal(),
@@ -170,10 +174,12 @@ public final class TlsReloader {
         if (!complaint.equals(lastComplaint)) {
             lastComplaint = complaint;
             LOG.error(
-                    "the files of TLS have changed, but cannot be used: {}; the certificate in use stays, valid until"
-                            + " {}",
+                    "the files of TLS have changed, but cannot be used: {}; {}",
                     complaint,
-                    material.certificate().getNotAfter().toInstant());
+                    material.hasCertificate()
+                            ? "the certificate in use stays, valid until "
+                                    + material.certificate().getNotAfter().toInstant()
+                            : "the CAs in use stay");
         }
     }
 

@@ -17,6 +17,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
 
     private final ScheduledExecutorService executor;
     private final boolean isOwned;
+    private final LogLimiter rejections = new LogLimiter(System::nanoTime);
     private volatile boolean closed;
 
     /** @param threadName the name of the thread, which is a daemon */
@@ -70,7 +71,9 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
             Future<?> future = submission.apply(() -> run(task));
             return () -> future.cancel(false);
         } catch (RejectedExecutionException shutDown) {
-            LOG.debug("a task is not run, because the scheduler is closed: {}", task);
+            if (!closed && rejections.acquire() >= 0) {
+                LOG.error("the scheduler has rejected a timer, so streams may stay closed", shutDown);
+            }
             return Cancellable.NONE;
         }
     }

@@ -39,7 +39,9 @@ class TransportConfigTest {
         assertThat(config.maxMessageBytes()).isEqualTo(HeapLimits.OF_JVM.messageBytes());
         assertThat(config.maxPostBytes()).isEqualTo(HeapLimits.OF_JVM.postBytes());
         assertThat(config.linkHeartbeatInterval()).hasMillis(500);
-        assertThat(config.streamTimeout()).hasMillis(1500);
+        assertThat(config.streamTimeout()).hasMillis(5000);
+        assertThat(config.unreachableTimeout()).hasMillis(1500);
+        assertThat(config.proxiedStreamAge()).hasSeconds(25);
         assertThat(config.ackInterval()).hasMillis(100);
         assertThat(config.ackIdleInterval()).hasMillis(500);
         assertThat(config.dialTimeout()).hasMillis(1000);
@@ -95,8 +97,16 @@ class TransportConfigTest {
                         b -> b.linkHeartbeatInterval(Duration.ofNanos(1)),
                         "link heartbeat interval is PT0.000000001S, not in PT0.001S to PT8760H"),
                 error(
-                        b -> b.linkHeartbeatInterval(second),
-                        "link heartbeat interval is PT1S, above half the stream timeout, PT0.75S"),
+                        b -> b.linkHeartbeatInterval(second.multipliedBy(3)),
+                        "link heartbeat interval is PT3S, above half the stream timeout, PT2.5S"),
+                error(b -> b.unreachableTimeout(tooLong), "unreachable timeout is PT8784H, not in PT0.001S to PT8760H"),
+                error(
+                        b -> b.proxiedStreamAge(Duration.ZERO),
+                        "maximum age of a proxied stream is PT0S, not in PT0.001S to PT8760H"),
+                error(
+                        b -> b.unreachableTimeout(Duration.ofMinutes(1))
+                                .acknowledgements(second, second.multipliedBy(3)),
+                        "idle acknowledgement interval is PT3S, above half the stream timeout, PT2.5S"),
                 error(b -> b.streamTimeout(tooLong), "stream timeout is PT8784H, not in PT0.001S to PT8760H"),
                 error(
                         b -> b.streamTimeout(Duration.ofSeconds(Long.MAX_VALUE)),
@@ -104,7 +114,7 @@ class TransportConfigTest {
                 error(
                         b -> b.acknowledgements(Duration.ZERO, second),
                         "acknowledgement interval is PT0S, not in PT0.001S to PT8760H;"
-                                + " idle acknowledgement interval is PT1S, above half the stream timeout, PT0.75S"),
+                                + " idle acknowledgement interval is PT1S, above half the unreachable timeout, PT0.75S"),
                 error(
                         b -> b.acknowledgements(second.dividedBy(5), second.dividedBy(10)),
                         "acknowledgement interval is PT0.2S, above the idle acknowledgement interval, PT0.1S"),

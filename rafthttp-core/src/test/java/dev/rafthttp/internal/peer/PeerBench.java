@@ -49,7 +49,11 @@ final class PeerBench {
     }
 
     PeerBench(UnaryOperator<TransportConfig.Builder> changes, boolean remote) {
-        peer = new Peer(fixture.environment(changes), ID, List.of(URL), Dialect.PUSH, remote, poster);
+        this(changes, Dialect.PUSH, remote);
+    }
+
+    PeerBench(UnaryOperator<TransportConfig.Builder> changes, Dialect dialect, boolean remote) {
+        peer = new Peer(fixture.environment(changes), ID, List.of(URL), dialect, remote, poster);
     }
 
     /** @param executor runs what the peer does not do on the caller's thread */
@@ -96,6 +100,15 @@ final class PeerBench {
 
     void rest() {
         fixture.scheduler.advance(Duration.ofMillis(1));
+    }
+
+    /** Lets time pass, and runs what waits for the executor every 10 ms. */
+    void pass(long millis) {
+        settle();
+        for (long left = millis; left > 0; left -= 10) {
+            fixture.scheduler.advance(Duration.ofMillis(Math.min(left, 10)));
+            settle();
+        }
     }
 
     /** Runs what waits for the executor: reports, proposals, drains. */

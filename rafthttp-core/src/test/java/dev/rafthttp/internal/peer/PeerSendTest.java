@@ -60,7 +60,8 @@ class PeerSendTest {
             dropped +=
                     lane.dropped().values().stream().mapToLong(Long::longValue).sum();
         }
-        assertThat(queued).isEqualTo(2 * 4096 + 64);
+        // Snapshots leave a quarter of the pipeline's queue to urgent messages.
+        assertThat(queued).isEqualTo(2 * 4096 + 48);
         assertThat(sent + queued + dropped).isEqualTo(40_000);
     }
 
@@ -411,8 +412,8 @@ class PeerSendTest {
 
         bench.peer.close();
         bench.settle();
-        assertThat(bench.raft.snapshots()).hasSize(2);
-        for (int i = 0; i < 4; i++) {
+        assertThat(bench.raft.snapshots()).hasSize(3);
+        for (int i = 0; i < 3; i++) {
             bench.poster.outcome(i).failed(new IOException("closed"));
         }
         bench.settle();

@@ -90,6 +90,41 @@ class PipelineTest {
     }
 
     @Test
+    void shouldKeepAPostAndAQuarterOfTheQueueForUrgentMessagesWhenEntriesFillThePipeline() {
+        int apps = 0;
+        while (offer(app(apps))) {
+            apps++;
+        }
+        assertThat(poster.posts()).hasSize(IN_FLIGHT - 1);
+        assertThat(apps).isEqualTo(IN_FLIGHT - 1 + QUEUED * 3 / 4);
+
+        int heartbeats = 0;
+        while (offer(heartbeat(heartbeats))) {
+            heartbeats++;
+        }
+
+        assertThat(poster.posts())
+                .hasSize(IN_FLIGHT)
+                .last()
+                .extracting(ScriptedPoster.Post::message)
+                .isEqualTo(heartbeat(0));
+        assertThat(heartbeats).isEqualTo(1 + QUEUED / 4);
+    }
+
+    @Test
+    void shouldPostUrgentMessagesFirstWhenEntriesAndASnapshotWait() {
+        List.of(app(1), app(2), app(3), heartbeat(1), TestMessages.snapshot(1), app(4), heartbeat(2))
+                .forEach(this::offer);
+
+        for (int post = 0; post < 3; post++) {
+            poster.outcome(post).delivered();
+        }
+
+        assertThat(poster.posts().stream().skip(IN_FLIGHT).map(post -> TestMessages.label(post.message())))
+                .containsExactly("MsgHeartbeat 2", "MsgSnap 1", "MsgApp 4");
+    }
+
+    @Test
     void shouldCountWhatThePeerTookAsDelivered() {
         offer(heartbeat(1));
 

@@ -188,7 +188,7 @@ class StreamWriterStressIT {
                     stream.close(new IOException("connection reset"));
                 }
             }
-            default -> writer.tick(scheduler.nanoTime(), true);
+            default -> writer.tick(scheduler.nanoTime(), true, false);
         }
         pause(random);
     }

@@ -102,7 +102,7 @@ public final class WriterBench {
     }
 
     public void tick() {
-        writer.tick(fixture.scheduler.nanoTime(), true);
+        writer.tick(fixture.scheduler.nanoTime(), true, false);
     }
 
     /** Completes the write under way, and runs what continues on the executor. */

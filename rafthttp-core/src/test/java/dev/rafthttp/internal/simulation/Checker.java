@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Makes every message, and checks each that arrives: it is unaltered, at its addressee, in order, and there for the first time. */
 final class Checker {
@@ -30,7 +29,8 @@ final class Checker {
         RELAY
     }
 
-    private record Sent(Message message, Link link, Sender sender) {}
+    /** @param lane the lane that its link has chosen */
+    private record Sent(Message message, Link link, Sender sender, Lane lane) {}
 
     /** Messages that stay in order. MsgApp and MsgProp are both bulk, but proposals wait in a queue of their own at the receiver. */
     private record Order(Link link, Sender sender, Lane lane, MessageType type) {}
@@ -41,7 +41,7 @@ final class Checker {
     private final List<Sent> sent = new ArrayList<>();
 
     private final BitSet arrived = new BitSet();
-    private final BitSet posted = new BitSet();
+
     private final Map<Order, Integer> last = new HashMap<>();
     private final Map<Link, Long> nextIndex = new HashMap<>();
     private final Set<Link> changed = new LinkedHashSet<>();
@@ -80,7 +80,7 @@ final class Checker {
             }
         }
         Message built = message.build();
-        sent.add(new Sent(built, link, sender));
+        sent.add(new Sent(built, link, sender, link.peer.laneOf(built)));
         return built;
     }
 
@@ -89,13 +89,7 @@ final class Checker {
         return sent.size();
     }
 
-    /** A message is posted, and may overtake others. */
-    void posted(Message message) {
-        posted.set((int) message.getCommit());
-    }
-
-    /** @param reading the lane that is being read; null if the message has waited in the queue of proposals */
-    void arrived(Member receiver, Message message, @Nullable Lane reading) {
+    void arrived(Member receiver, Message message) {
         int number = (int) message.getCommit();
         Sent given = sent.get(number);
         world.note(number);
@@ -105,9 +99,7 @@ final class Checker {
         world.require(!arrived.get(number), () -> describe(number) + " was delivered twice");
         arrived.set(number);
         given.link.arrived(message);
-        Lane lane = posted.get(number)
-                ? Lane.PIPELINE
-                : reading == null || message.getType() == MessageType.MsgProp ? Lane.MESSAGE : reading;
+        Lane lane = given.lane;
         saw(message.getType() + " on " + lane.label());
         if (lane != Lane.PIPELINE) {
             Integer before = last.put(new Order(given.link, given.sender, lane, message.getType()), number);

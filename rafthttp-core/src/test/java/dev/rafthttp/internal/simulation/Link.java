@@ -39,6 +39,7 @@ final class Link implements PeerListener {
     private long refusedPosts;
     private long openStreams;
     private boolean waitsForSpace;
+    long lostStreams;
     private boolean hasDoubts;
 
     /** Without proposals, which a receiver confirms while they still wait for its Raft. */
@@ -137,12 +138,17 @@ final class Link implements PeerListener {
     @Override
     public void streamOpened(StreamType type, Direction direction) {
         openStreams += direction == Direction.OUTBOUND ? 1 : 0;
+        checker.saw(
+                Objects.requireNonNull(peer.status().lanes().get(type.lane())).batched() ? "batches" : "stream");
         owner.interleave();
     }
 
     @Override
     public void streamClosed(StreamType type, Direction direction, Throwable cause) {
         openStreams -= direction == Direction.OUTBOUND ? 1 : 0;
+        if (!(cause instanceof Reopening)) {
+            lostStreams++;
+        }
         checker.saw((cause instanceof Reopening ? "renewed " : "lost ") + direction + " " + peer.dialect());
         owner.interleave();
     }

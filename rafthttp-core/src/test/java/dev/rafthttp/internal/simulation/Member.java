@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.simulation;
 
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.WriteScheduler;
@@ -15,12 +15,12 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** One process of a member, from its start until it ends: its links, and a Raft node that is slow at times. */
@@ -34,15 +34,20 @@ final class Member implements RaftCallback {
     /** Stands for the files of TLS. */
     int certificates;
 
+    /** When Raft was told that a peer is unreachable. */
+    final List<Long> unreachable = new ArrayList<>();
+
     private final World world;
     private final Checker checker;
     private final RaftReports reports;
     private final WriteScheduler writes;
     private final Map<MemberId, Link> links = new TreeMap<>();
     private boolean running = true;
+    private final String instance;
+    private long dials;
     private long slowUntil;
     private boolean holdsOnlyProposals;
-    private @Nullable Lane reading;
+
     private boolean interleaves;
 
     Member(World world, Checker checker, TransportConfig config) {
@@ -50,6 +55,7 @@ final class Member implements RaftCallback {
         this.checker = checker;
         this.config = config;
         this.id = config.memberId();
+        this.instance = "started at " + world.now();
         this.host = world.new Host();
         this.received = new MemoryBudget(world.anyOf(List.of(256 << 10, 8 << 20)));
         this.reports = new RaftReports(this, host, host);
@@ -68,6 +74,10 @@ final class Member implements RaftCallback {
                 new Listeners(List.of(listener), host),
                 StreamCoupler.NONE,
                 received);
+    }
+
+    DialNumber nextDial() {
+        return new DialNumber(instance, ++dials);
     }
 
     boolean isRunning() {
@@ -121,19 +131,9 @@ final class Member implements RaftCallback {
         }
     }
 
-    boolean readingFrom(Lane lane, BooleanSupplier read) {
-        reading = lane;
-        try {
-            return read.getAsBoolean();
-        } finally {
-            reading = null;
-            world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
-        }
-    }
-
     CompletionStage<Void> takePost(Member sender, Message message) {
         Peer peer = peer(sender.id);
-        checker.posted(message);
+
         try {
             return peer == null
                     ? CompletableFuture.failedStage(new IOException("sender not found"))
@@ -144,8 +144,14 @@ final class Member implements RaftCallback {
     }
 
     @Override
+    public void reportUnreachable(MemberId peer) {
+        unreachable.add(world.now());
+    }
+
+    @Override
     public CompletionStage<Void> process(Message message) {
-        checker.arrived(this, message, reading);
+        checker.arrived(this, message);
+        world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
         interleave();
         if (world.now() >= slowUntil
                 || (holdsOnlyProposals ? message.getType() != MessageType.MsgProp : world.chance(3))) {

@@ -1,30 +1,42 @@
 package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
+import dev.rafthttp.internal.peer.Batch;
+import dev.rafthttp.internal.peer.BatchReceiver;
+import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
+import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.DialledStream;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -39,6 +51,24 @@ final class Network {
     /** The ends of streams that a process knows of. */
     private final List<Socket> sockets = new ArrayList<>();
 
+    /** What stands before a member. */
+    enum Proxy {
+        NONE,
+        /** Lets no push stream pass, as nginx. */
+        BUFFERING,
+        /** Ends each push stream at {@link #PROXY_MAX_AGE}, as Traefik. */
+        AGING
+    }
+
+    static final Duration PROXY_MAX_AGE = Duration.ofSeconds(3);
+
+    private final Map<MemberId, Proxy> proxies = new HashMap<>();
+
+    /** The streams of batches that are open at their senders. */
+    private final Set<DialledStream> batches = new HashSet<>();
+
+    private long distance;
+    private boolean losesPosts;
     private long partitionEnd;
     private long isolated;
 
@@ -51,6 +81,29 @@ final class Network {
     List<Socket> sockets() {
         sockets.removeIf(socket -> !socket.isOpen());
         return sockets;
+    }
+
+    void setProxy(MemberId member, Proxy proxy) {
+        proxies.put(member, proxy);
+    }
+
+    private Proxy proxyOf(MemberId member) {
+        return proxies.getOrDefault(member, Proxy.NONE);
+    }
+
+    /** Adds to the time in each direction, for new connections. */
+    void setDistance(long nanos) {
+        distance = nanos;
+    }
+
+    /** Whether the posts of batches, or their responses, are lost now and then. */
+    void setLosesPosts(boolean loses) {
+        losesPosts = loses;
+    }
+
+    /** How many ends of streams are open, if a stream of batches has two. */
+    int openEnds() {
+        return sockets().size() + 2 * batches.size();
     }
 
     /** Nothing reaches a member or leaves it for some time. Its connections never recover. */
@@ -71,7 +124,11 @@ final class Network {
 
     /** @param request runs at the server, unless nobody listens there */
     private Socket connect(Member client, MemberId server, Consumer<Socket> request) {
-        Socket near = Socket.connect(world, client, members.apply(server));
+        Socket near = Socket.connect(
+                world,
+                client,
+                members.apply(server),
+                distance + 50 * World.MICROS + world.random.nextLong(4 * World.MILLIS));
         Socket far = near.other();
         silenceIfIsolated(near);
         near.send(() -> {
@@ -122,6 +179,18 @@ final class Network {
             }
 
             @Override
+            public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+                return new Batches(client, peer, type, listener).sender;
+            }
+
+            @Override
+            public void tryStream(URI url, Consumer<Passage> result) {
+                client.host.schedule(
+                        () -> result.accept(proxyOf(peer.id()) == Proxy.BUFFERING ? Passage.BLOCKED : Passage.CLEAR),
+                        World.MILLIS);
+            }
+
+            @Override
             public Optional<Object> certificates(URI url) {
                 return Optional.of(client.certificates);
             }
@@ -142,7 +211,7 @@ final class Network {
         socket.readBy(new Socket.Reader() {
             @Override
             public boolean bytes(ByteBuffer arrived) {
-                return socket.owner.readingFrom(receiver.type().lane(), () -> receiver.receive(arrived));
+                return receiver.receive(arrived);
             }
 
             @Override
@@ -181,6 +250,9 @@ final class Network {
         @Override
         public void open() {
             socket = connect(client, peer.id(), far -> {
+                if (peer.dialect() == Dialect.PUSH && proxyOf(peer.id()) == Proxy.BUFFERING) {
+                    return;
+                }
                 sockets.add(far);
                 Peer sender = far.owner.peer(client.id);
                 if (sender == null) {
@@ -219,6 +291,7 @@ final class Network {
     }
 
     private final class Push extends Dial {
+        private final DialNumber dial = client.nextDial();
         private @Nullable OutboundStream stream;
 
         Push(Member client, Peer peer, StreamType type, Listener listener) {
@@ -228,6 +301,12 @@ final class Network {
         @Override
         void serve(Socket far, Peer sender) {
             boolean hasFullAcks = !world.chance(4);
+            if (isProxied()) {
+                world.after(PROXY_MAX_AGE.toNanos(), () -> {
+                    far.reset();
+                    near().reset();
+                });
+            }
             far.send(() -> attach(hasFullAcks));
             // A stream that has ended properly leaves its connection open for the last acknowledgement.
             boolean[] released = {false};
@@ -244,7 +323,7 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.streamTimeout());
+            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.streamTimeout(), dial);
             AckWriter acks = receiver.acknowledgeTo(far::write, hasFullAcks, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -273,14 +352,108 @@ final class Network {
                 @Override
                 public void end() {
                     attached.responseEnded(new PeerUnreachableException("the peer ended the stream"));
+                    near().close(new EOFException("the exchange is complete"));
                 }
             });
             opened(attached::close);
         }
 
         @Override
+        public boolean isProxied() {
+            return proxyOf(peer.id()) == Proxy.AGING;
+        }
+
+        @Override
+        public boolean mayBeBlockedByProxy() {
+            return !granted;
+        }
+
+        @Override
         public void finish() {
             Objects.requireNonNull(stream).finish();
+        }
+    }
+
+    private final class Batches implements BatchSender.Transport, DialledStream.Listener {
+        private final Member client;
+        private final Peer peer;
+        private final StreamType type;
+        private final DialledStream.Listener listener;
+        private final BatchSender sender;
+        private final DialNumber dial;
+        private final String id = Long.toHexString(world.random.nextLong());
+
+        Batches(Member client, Peer peer, StreamType type, DialledStream.Listener listener) {
+            this.client = client;
+            this.peer = peer;
+            this.type = type;
+            this.listener = listener;
+            this.dial = client.nextDial();
+            this.sender = new BatchSender(client.environment(TransportListener.NONE), peer, type, this, this);
+        }
+
+        @Override
+        public Cancellable post(Batch batch, BatchSender.Outcome outcome) {
+            if (batch.body().remaining() > 48 << 10) {
+                client.host.execute(() -> outcome.failed(new FrameTooLargeException("413")));
+                return Cancellable.NONE;
+            }
+            Socket near = connect(client, peer.id(), far -> serve(far, batch, outcome));
+            near.onClose(cause -> outcome.failed(new PeerUnreachableException("no response: " + cause)));
+            if (losesPosts && world.chance(15)) {
+                // Before or after the batch has arrived.
+                world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
+            }
+            return () -> near.close(new IOException("aborted"));
+        }
+
+        private void serve(Socket far, Batch batch, BatchSender.Outcome outcome) {
+            BatchReceiver.Responder responder = new BatchReceiver.Responder() {
+                @Override
+                public void respond(Batch.Response response) {
+                    far.send(() -> outcome.responded(response));
+                }
+
+                @Override
+                public void refuse(Refusal refusal, String why) {
+                    world.require(refusal != Refusal.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
+                    far.send(() -> outcome.refused(new PeerUnreachableException(why)));
+                }
+            };
+            Optional<Peer> from = Optional.ofNullable(far.owner.peer(client.id));
+            from.flatMap(known -> known.batches(type, id))
+                    .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
+                            .map(known -> known.acceptBatches(type, id, dial)))
+                    .ifPresentOrElse(
+                            stream -> stream.receive(batch, responder),
+                            () -> responder.refuse(Refusal.UNKNOWN_STREAM, "unknown"));
+        }
+
+        @Override
+        public void opened() {
+            batches.add(sender);
+            listener.opened();
+        }
+
+        @Override
+        public void lost() {
+            batches.remove(sender);
+            listener.lost();
+        }
+
+        @Override
+        public void refused(RaftTransportException cause) {
+            listener.refused(cause);
+        }
+
+        @Override
+        public void nearKeyLimit() {
+            listener.nearKeyLimit();
+        }
+
+        @Override
+        public boolean hasSuccessor() {
+            return listener.hasSuccessor();
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.simulation;
 
-import java.util.stream.IntStream;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -9,6 +8,7 @@ import ch.qos.logback.core.AppenderBase;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Seed;
@@ -18,6 +18,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -35,7 +37,7 @@ final class Simulation {
     private static final long FAULTS_NANOS = 3 * World.SECONDS;
 
     /** The longest fault, a stream timeout, and dials with the longest patience and pause. */
-    private static final long RECOVERY_NANOS = 15 * World.SECONDS;
+    private static final long RECOVERY_NANOS = 60 * World.SECONDS;
 
     /** The transport logs an error only for a bug. The simulation that runs on a thread takes it for a violation. */
     private static final ThreadLocal<World> RUNNING = new ThreadLocal<>();
@@ -46,6 +48,7 @@ final class Simulation {
     private final List<Member> members = new ArrayList<>();
     private final List<Member> allProcesses = new ArrayList<>();
     private final List<Link> allLinks = new ArrayList<>();
+    private boolean hasDefaultTimeouts;
 
     /** By the bits of the two members' IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();
@@ -61,10 +64,19 @@ final class Simulation {
 
     /** @throws AssertionError with the seed, if a guarantee is violated */
     static Result run(long seed) {
+        return run(seed, Simulation::run);
+    }
+
+    /** Another history: no fault, but a long link that loses packets, and at the end a peer that stops. */
+    static Result runOverWan(long seed) {
+        return run(seed, Simulation::overWan);
+    }
+
+    private static Result run(long seed, Consumer<Simulation> history) {
         Simulation simulation = new Simulation(seed);
         RUNNING.set(simulation.world);
         try {
-            simulation.run();
+            history.accept(simulation);
             return new Result(simulation.world.fingerprint(), simulation.checker.seen());
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(
@@ -103,12 +115,55 @@ final class Simulation {
         };
     }
 
-    private void run() {
-        int size = 3 + world.random.nextInt(3);
+    private void overWan() {
+        long roundTrip = world.anyOf(List.of(80, 300, 600, 1_100)) * World.MILLIS;
+        network.setDistance(roundTrip / 2);
+        hasDefaultTimeouts = true;
+        start(3);
+        // The prober is part of the client module.
+        allLinks.forEach(link -> link.peer.probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
+        // The first round trips have been measured by then.
+        pass(20 * World.SECONDS);
+        allLinks.forEach(link -> link.lostStreams = 0);
+        int first = checker.nextNumber();
+        for (int second = 0; second < 20; second++) {
+            Link link = world.anyOf(allLinks);
+            link.send(checker.newMessage(link, Checker.Sender.RAFT, 100), true);
+            if (second % 10 == 0) {
+                // A segment is lost up to three times, and TCP doubles its timeout each time.
+                world.anyOf(network.sockets()).stall((roundTrip + 200 * World.MILLIS) * world.anyOf(List.of(1, 3, 7)));
+            }
+            pass(World.SECONDS);
+        }
+        pass(12 * World.SECONDS);
+        checker.requireArrived(first);
+        allLinks.forEach(link -> world.require(
+                link.lostStreams == 0,
+                () -> "a stream was cut at a round trip of " + roundTrip / World.MILLIS + " ms: "
+                        + link.peer.status()));
+
+        members.forEach(member -> member.unreachable.clear());
+        network.isolate(members.get(0), 100 * World.SECONDS);
+        pass(2 * World.SECONDS + 4 * (roundTrip + 8 * World.MILLIS));
+        members.forEach(member -> world.require(
+                !member.unreachable.isEmpty(),
+                () -> "member " + member.id + " has not been told within 2 s and four round trips of "
+                        + roundTrip / World.MILLIS + " ms"));
+        world.failIfViolated();
+    }
+
+    private void start(int size) {
         for (int id = 1; id <= size; id++) {
             members.add(newProcess(new MemberId(id)));
         }
         members.forEach(this::addMissingPeers);
+    }
+
+    private void run() {
+        start(3 + world.random.nextInt(3));
+        members.stream()
+                .filter(member -> world.chance(4))
+                .forEach(member -> network.setProxy(member.id, world.anyOf(List.of(Network.Proxy.values()))));
         withFaults();
         recover();
         withoutFaults();
@@ -120,16 +175,17 @@ final class Simulation {
     }
 
     private Member newProcess(MemberId id) {
-        Member member = new Member(
-                world,
-                checker,
-                TransportConfig.builder(id, new ClusterId(1))
-                        .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
-                        .pipeline(1 + world.random.nextInt(4), 8)
-                        .maxMessageBytes(1 << 20)
-                        .maxPostBytes(128 << 10)
-                        .pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100))
-                        .build());
+        TransportConfig.Builder config = TransportConfig.builder(id, new ClusterId(1))
+                .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
+                .pipeline(1 + world.random.nextInt(4), 8)
+                .maxMessageBytes(1 << 20)
+                .maxPostBytes(128 << 10)
+                .proxiedStreamAge(Network.PROXY_MAX_AGE.minusSeconds(1));
+        if (!hasDefaultTimeouts) {
+            // Shorter than the faults.
+            config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
+        }
+        Member member = new Member(world, checker, config.build());
         allProcesses.add(member);
         return member;
     }
@@ -150,6 +206,7 @@ final class Simulation {
 
     private void withFaults() {
         members.forEach(member -> member.setInterleaving(true));
+        network.setLosesPosts(true);
         // Traffic and faults gather on few members, so that they meet.
         List<MemberId> busy = List.of(world.anyOf(members).id, world.anyOf(members).id);
         for (int i = 0; i < 60; i++) {
@@ -173,11 +230,11 @@ final class Simulation {
         }
         Link link = world.anyOf(member.links());
         int maxBytes = world.chance(10) ? 190 << 10 : 2_000;
-burst(link, 1 + world.random.nextInt(maxBytes < 10_000 && world.chance(8) ? 80 : 6), maxBytes);
-}
+        burst(link, 1 + world.random.nextInt(maxBytes < 10_000 && world.chance(8) ? 80 : 6), maxBytes);
+    }
 
-private void burst(Link link, int count, int maxBytes) {
-int how = world.random.nextInt(5);
+    private void burst(Link link, int count, int maxBytes) {
+        int how = world.random.nextInt(5);
         for (int i = 0; i < count; i++) {
             if (how == 0) {
                 link.sendWithBackpressure(() -> checker.newMessage(link, Checker.Sender.RELAY, maxBytes));
@@ -204,11 +261,13 @@ int how = world.random.nextInt(5);
         switch (world.random.nextInt(8)) {
             case 0 -> member.host.suspend(nanos);
             case 1, 2 -> {
- member.slowDown(nanos);
- // More than its queue of proposals may hold.
- near.links().stream().filter(link -> link.to.equals(member.id) && world.chance(4)).forEach(link -> IntStream.range(0, 30).forEach(i ->
-   near.host.schedule(() -> burst(link, 4, 100), i * World.MILLIS)));
-}
+                member.slowDown(nanos);
+                // More than its queue of proposals may hold.
+                near.links().stream()
+                        .filter(link -> link.to.equals(member.id) && world.chance(4))
+                        .forEach(link -> IntStream.range(0, 30)
+                                .forEach(i -> near.host.schedule(() -> burst(link, 4, 100), i * World.MILLIS)));
+            }
             case 3 -> network.isolate(member, nanos);
             case 4 -> restart(member, nanos);
             case 5 -> renew(member);
@@ -267,6 +326,7 @@ int how = world.random.nextInt(5);
     // Phase 2.
 
     private void recover() {
+        network.setLosesPosts(false);
         members.forEach(member -> member.setInterleaving(false));
         pass(2_500 * World.MILLIS);
         for (long waited = 0; !isConnected(); waited += 100 * World.MILLIS) {
@@ -275,6 +335,7 @@ int how = world.random.nextInt(5);
                     () -> "no recovery after the faults: " + network.sockets().size() + " sockets; "
                             + members.stream()
                                     .flatMap(member -> member.links().stream())
+                                    .filter(link -> !link.isIdle())
                                     .map(link -> link.owner.id + " to " + link.peer)
                                     .toList());
             world.failIfViolated();
@@ -284,7 +345,7 @@ int how = world.random.nextInt(5);
 
     private boolean isConnected() {
         int size = members.size();
-        return network.sockets().size() == 4 * size * (size - 1)
+        return network.openEnds() == 4 * size * (size - 1)
                 && network.sockets().stream().allMatch(Socket::isHealthy)
                 && members.stream().flatMap(member -> member.links().stream()).allMatch(Link::isIdle);
     }
@@ -324,7 +385,7 @@ int how = world.random.nextInt(5);
         allLinks.forEach(Link::checkClosed);
         allProcesses.forEach(member ->
                 world.require(member.received.bytes() == 0, () -> "memory is not released: " + member.received));
-        world.require(network.sockets().isEmpty(), () -> network.sockets().size() + " sockets are left");
+        world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets are left");
         world.require(!world.hasSteps(), () -> "a timer is left");
         world.failIfViolated();
     }

@@ -22,6 +22,11 @@ class SimulationIT {
         long first = Seed.or(0);
         LongStream.range(first, first + Long.getLong("simulation.seeds", 100_000))
                 .parallel()
-                .forEach(Simulation::run);
+                .forEach(seed -> {
+                    Simulation.run(seed);
+                    if (seed % 20 == 0) {
+                        Simulation.runOverWan(seed);
+                    }
+                });
     }
 }

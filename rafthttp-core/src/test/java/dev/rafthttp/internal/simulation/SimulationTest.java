@@ -36,6 +36,7 @@ class SimulationTest {
                             "MsgApp on pipeline",
                             "MsgProp on message",
                             "backpressure",
+                            "batches",
                             "queue_full",
                             "no_route",
                             "stream_lost",
@@ -54,6 +55,11 @@ class SimulationTest {
                             "renewed OUTBOUND PUSH",
                             "renewed INBOUND ETCD");
         }
+    }
+
+    @Test
+    void shouldCutNoStreamAndReportAStoppedPeerInTimeOverAWan() {
+        LongStream.range(0, SEEDS / 4).map(Seed::or).distinct().forEach(Simulation::runOverWan);
     }
 
     @Test

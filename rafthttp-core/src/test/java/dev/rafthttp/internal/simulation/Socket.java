@@ -59,8 +59,7 @@ final class Socket implements StreamSink, InboundStream {
     }
 
     /** Returns the client's end. */
-    static Socket connect(World world, Member client, Member server) {
-        long latency = 50 * World.MICROS + world.random.nextLong(4 * World.MILLIS);
+    static Socket connect(World world, Member client, Member server, long latency) {
         int window = world.anyOf(List.of(4 << 10, 64 << 10, 256 << 10));
         Socket near = new Socket(world, client, latency, window);
         near.other = new Socket(world, server, latency, window);

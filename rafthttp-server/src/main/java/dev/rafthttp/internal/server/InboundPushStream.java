@@ -73,7 +73,7 @@ final class InboundPushStream implements ContentReader.Sink {
      */
     void open() {
 
-        // WIRE: the sender waits for 100 before it sends a byte, and for 200 before it takes the stream as accepted.
+        // WIRE: a sender or a proxy may wait for 100, which the first read causes. Only 200 accepts the stream.
         reader.start();
         // If this fails, the reader fails for the same reason, and ends the request.
         Exchanges.commit(exchange, () -> {

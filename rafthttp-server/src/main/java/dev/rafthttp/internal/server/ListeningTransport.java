@@ -185,6 +185,7 @@ public final class ListeningTransport extends PeerManager {
             server.bind();
             super.start();
             server.start();
+            runtime.checkExecutor();
         } catch (Throwable e) {
             close();
             throw e;

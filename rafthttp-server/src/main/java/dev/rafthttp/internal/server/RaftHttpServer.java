@@ -80,9 +80,14 @@ public final class RaftHttpServer implements AutoCloseable {
         this.clock = runtime.environment().scheduler();
         this.addresses = List.copyOf(addresses);
         this.connectors = config.tlsContext()
+                .filter(given -> !config.isListenerPlain())
                 .map(given -> new PeerConnectors(http(), idleTimeout(config), config.access(), given, clock::nanoTime))
                 .orElseGet(() -> new PeerConnectors(
-                        http(), idleTimeout(config), config.access(), runtime.tls(), clock::nanoTime));
+                        http(),
+                        idleTimeout(config),
+                        config.access(),
+                        runtime.tls().filter(files -> !config.isListenerPlain()),
+                        clock::nanoTime));
         this.responses = new InFlightPosts(handler());
     }
 

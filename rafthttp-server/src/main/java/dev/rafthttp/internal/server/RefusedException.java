@@ -91,6 +91,8 @@ final class RefusedException extends Exception {
             response.setHeader("X-Content-Type-Options", "nosniff");
             Exchanges.respond(exchange, body + "\n", then);
         } else {
+            // Only a stream needs it, and the refusal is passed on as it came.
+            response.setHeader(Protocol.ACCEL_BUFFERING, null);
             passedOn.headers().forEach((name, values) -> {
                 if (!name.equalsIgnoreCase(Protocol.SERVER_VERSION)) {
                     response.setHeader(name, values.get(0));

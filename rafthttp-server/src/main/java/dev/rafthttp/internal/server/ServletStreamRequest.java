@@ -2,6 +2,9 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.Batch;
+import dev.rafthttp.internal.peer.BatchReceiver;
+import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
@@ -15,12 +18,14 @@ import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +39,10 @@ final class ServletStreamRequest implements StreamRequest {
     private final Peer peer;
     private final StreamType type;
     private final Direction direction;
+
+    /** Null unless the stream comes as a series of finite posts, of which this request is the first. */
+    private final @Nullable String batchesId;
+
     private final ServletContextRequest core;
     private final AsyncContext exchange;
     private final ConnectionMetaData connection;
@@ -47,7 +56,9 @@ final class ServletStreamRequest implements StreamRequest {
             Peer peer,
             StreamType type,
             Direction direction,
+            @Nullable String batchesId,
             HttpServletRequest request) {
+        this.batchesId = batchesId;
         this.environment = environment;
         this.guard = guard;
 
@@ -67,7 +78,9 @@ final class ServletStreamRequest implements StreamRequest {
             return;
         }
         try {
-            if (direction == Direction.INBOUND) {
+            if (batchesId != null) {
+                acceptBatches(batchesId);
+            } else if (direction == Direction.INBOUND) {
                 acceptPush();
             } else {
                 acceptPull();
@@ -85,7 +98,8 @@ final class ServletStreamRequest implements StreamRequest {
         StreamConnection stream = new StreamConnection(cutter, connection.getRemoteSocketAddress(), type, peer);
         StreamReceiver receiver;
         try {
-            receiver = peer.accept(type, stream, environment.config().streamTimeout());
+            receiver = peer.accept(
+                    type, stream, environment.config().streamTimeout(), DialNumber.of(core.getHeaders()::get));
         } catch (PeerUnreachableException removedMeanwhile) {
             refuse(guard.peerIsGone(removedMeanwhile));
             return;
@@ -97,12 +111,28 @@ final class ServletStreamRequest implements StreamRequest {
             if (hasFullAcks) {
                 response().setHeader(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
             }
+            Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
+            if (Proxies.hasPassedOne(core.getHeaders())) {
+                response().setHeader(Protocol.PROXIED, "true");
+            }
             guard.closeWhenUntrusted(peer, connection, over, receiver::close);
             new InboundPushStream(exchange, core, stream, peer, receiver, hasFullAcks, environment).open();
         } catch (Error e) {
             // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
             receiver.close(e);
             Exchanges.complete(exchange);
+        }
+    }
+
+    /** Later posts carry the peer's messages. Each is checked as this one was. */
+    private void acceptBatches(String id) {
+        try {
+            BatchReceiver stream = peer.acceptBatches(type, id, DialNumber.of(core.getHeaders()::get));
+            log("peer {} at {} opened its {} stream as a series of posts{}");
+            stream.receive(
+                    new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
+        } catch (PeerUnreachableException removedMeanwhile) {
+            refuse(guard.peerIsGone(removedMeanwhile));
         }
     }
 

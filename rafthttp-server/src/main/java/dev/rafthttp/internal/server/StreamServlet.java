@@ -3,18 +3,24 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.Batch;
+import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +54,7 @@ final class StreamServlet extends HttpServlet {
         response.setHeader(
                 Protocol.SERVER_VERSION, environment.announcedVersion().toString());
         response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
+        response.setHeader(Protocol.ACCEL_BUFFERING, "no");
         try {
             String path = request.getRequestURI();
             checkMethod(request.getMethod(), path, response);
@@ -57,14 +64,53 @@ final class StreamServlet extends HttpServlet {
             guard.checkConnectionLimit(peer, request);
             ClusterGuard.checkDialect(peer, spec.direction);
             ClusterGuard.checkNotEncoded(request);
+            if (path.equals(Protocol.ECHO_PATH)) {
+                AsyncContext exchange = Exchanges.open(request);
+                Proxies.omitContinueForHaproxy(
+                        ServletContextRequest.getServletContextRequest(request), Exchanges.response(exchange));
+                new Echo(exchange, Exchanges.body(request), environment.executor()).start();
+                return;
+            }
+            BatchPost.Headers batch = path.startsWith(Protocol.BATCH_PATH) ? BatchPost.Headers.of(request) : null;
+            if (batch != null && continues(peer, spec.type, batch, request)) {
+                return;
+            }
             guard.checkNotContested(peer, spec.type, spec.direction, request);
             peer.versionAnnounced(version);
-            ServletStreamRequest opening =
-                    new ServletStreamRequest(environment, guard, peer, spec.type, spec.direction, request);
-            couple(peer, spec, opening);
+            couple(
+                    peer,
+                    spec,
+                    new ServletStreamRequest(
+                            environment,
+                            guard,
+                            peer,
+                            spec.type,
+                            spec.direction,
+                            batch == null ? null : batch.id(),
+                            request));
         } catch (RefusedException e) {
             new RefusedBody(environment, guard).refuseStream(request, e);
         }
+    }
+
+    /** Gives a batch to its stream. Returns false if it is the first of a new one. */
+    private boolean continues(Peer peer, StreamType type, BatchPost.Headers batch, HttpServletRequest request)
+            throws RefusedException {
+        Optional<BatchReceiver> stream = peer.batches(type, batch.id());
+        if (stream.isPresent()) {
+            BatchPost post = new BatchPost(
+                    environment,
+                    guard,
+                    Exchanges.open(request),
+                    batch,
+                    stream.get(),
+                    environment.received().shareOf(Optional.of(peer.id())).open());
+            new ContentReader(Exchanges.body(request), environment.executor(), post).start();
+        } else if (batch.position() != Batch.Position.FIRST) {
+            throw new RefusedException(
+                    Refusal.UNKNOWN_STREAM, "stream " + batch.id() + " was never opened, or has been replaced");
+        }
+        return stream.isPresent();
     }
 
     private void couple(Peer peer, StreamSpec spec, ServletStreamRequest request) {
@@ -88,11 +134,14 @@ final class StreamServlet extends HttpServlet {
 
     private static StreamSpec push(String path, HttpServletRequest request) throws RefusedException {
         String from = request.getHeader(Protocol.SERVER_FROM);
-        return switch (path) {
-            case Protocol.PUSH_MSGAPP_PATH -> new StreamSpec(StreamType.MSGAPP, Direction.INBOUND, from);
-            case Protocol.PUSH_MESSAGE_PATH -> new StreamSpec(StreamType.MESSAGE, Direction.INBOUND, from);
-            default -> throw noSuchStream();
-        };
+        for (StreamType type : StreamType.values()) {
+            if (path.equals(Protocol.pushPath(type))
+                    || path.equals(Protocol.batchPath(type))
+                    || path.equals(Protocol.ECHO_PATH)) {
+                return new StreamSpec(type, Direction.INBOUND, from);
+            }
+        }
+        throw noSuchStream();
     }
 
     private static StreamSpec pull(String path) throws RefusedException {

@@ -23,8 +23,9 @@ class AcknowledgementTest {
     private ReceivingMember member;
 
     private void start(Duration flowing, Duration idle) {
-        UnaryOperator<TransportConfig.Builder> configured =
-                builder -> builder.acknowledgements(flowing, idle).streamTimeout(NEVER.multipliedBy(2));
+        UnaryOperator<TransportConfig.Builder> configured = builder -> builder.acknowledgements(flowing, idle)
+                .streamTimeout(NEVER.multipliedBy(2))
+                .unreachableTimeout(NEVER.multipliedBy(2));
         member = new ReceivingMember(configured);
     }
 

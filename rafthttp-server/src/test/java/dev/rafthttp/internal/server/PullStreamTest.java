@@ -124,9 +124,14 @@ class PullStreamTest {
                     .isEqualTo(new Head(
                             200,
                             Map.of(
-                                    "x-server-version", "3.4.23",
-                                    "x-etcd-cluster-id", "cafe",
-                                    "transfer-encoding", "chunked")));
+                                    "x-server-version",
+                                    "3.4.23",
+                                    "x-etcd-cluster-id",
+                                    "cafe",
+                                    "x-accel-buffering",
+                                    "no",
+                                    "transfer-encoding",
+                                    "chunked")));
         }
     }
 

@@ -82,6 +82,19 @@ final class ScriptedPeer implements AutoCloseable {
                     .with("Content-Type", Protocol.OCTETS);
         }
 
+        /** A batch of the message stream "one". */
+        static Request batch(long offset, int contentLength) {
+            return new Request("POST", Protocol.batchPath(StreamType.MESSAGE))
+                    .with(Protocol.RAFT_TO, ReceivingMember.ID.toString())
+                    .with(Protocol.STREAM_ID, "one")
+                    .with(Protocol.OFFSET, Long.toString(offset))
+                    .with("Content-Length", Integer.toString(contentLength));
+        }
+
+        static Request firstBatch() {
+            return batch(0, 0).with(Protocol.POSITION, "first");
+        }
+
         /** Asks member 1 for its messages to peer 2, as etcd does. */
         static Request pull(StreamType type) {
             return pull(Protocol.pullPath(type, ReceivingMember.PEER));

@@ -32,6 +32,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -164,6 +165,22 @@ class TrustChangesTest {
             assertThat(peer.readResponse().status()).isEqualTo(500);
         }
         assertThat(raft.processed()).isEmpty();
+    }
+
+    @Test
+    void shouldRefuseBatchesAndAnEchoWhenTheCertificateIsNoLongerThatOfTheMember() throws Exception {
+        start(Dialect.PUSH);
+        try (ScriptedPeer peer = send(old, Request.firstBatch())) {
+            assertThat(peer.readResponse().status()).isEqualTo(204);
+        }
+
+        make(Change.MOVED);
+
+        for (Request request : List.of(Request.batch(0, 0), Request.firstBatch(), Request.stream(Protocol.ECHO_PATH))) {
+            try (ScriptedPeer peer = send(old, request)) {
+                assertThat(peer.readResponse().body()).startsWith("certificate of another member");
+            }
+        }
     }
 
     private SSLContext validBetween(Instant from, Instant until) throws IOException {

@@ -28,6 +28,7 @@ abstract class AnyHostTls extends SslContextFactory.Client implements SslClientC
     AnyHostTls(boolean isHostReplaced) {
         this.isHostReplaced = isHostReplaced;
         setEndpointIdentificationAlgorithm("HTTPS");
+        setSNIProvider(new ServerNames());
     }
 
     /** The context of one connection, whose handshake includes a check. */

@@ -45,6 +45,7 @@ public final class ClientTls {
     public static HttpClientTransportOverHTTP transport(SSLContext context) {
         SslContextFactory.Client tls = new SslContextFactory.Client();
         tls.setSslContext(context);
+        tls.setSNIProvider(new ServerNames());
         PeerConnector connector = new PeerConnector((member, certificate) -> {});
         connector.setSslContextFactory(tls);
         return new HttpClientTransportOverHTTP(connector);
@@ -107,7 +108,8 @@ public final class ClientTls {
     record Certificates(MemberId peer, List<String> names, TlsMaterial own, Shown shown) {
         @Override
         public String toString() {
-            return "this member's certificate " + nameOf(own.certificate()) + " and the peer's " + shown;
+            return "this member's certificate " + (own.hasCertificate() ? nameOf(own.certificate()) : "(none)")
+                    + " and the peer's " + shown;
         }
     }
 

@@ -1,0 +1,116 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.peer.Acknowledgement;
+import dev.rafthttp.internal.peer.Batch;
+import dev.rafthttp.internal.peer.BatchSender;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.Buffers;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.StreamType;
+import java.net.URI;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.eclipse.jetty.client.ByteBufferRequestContent;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+
+/** Posts the batches of one stream. Any thread. */
+final class HttpBatches implements BatchSender.Transport {
+
+    private static final Pattern ACK = Pattern.compile("(\\d{1,18}) (\\d{1,18}) (\\d{1,18})");
+
+    private final HttpClient http;
+    private final RequestHeaders headers;
+    private final Peer peer;
+    private final StreamType type;
+    private final URI url;
+    private final String id = UUID.randomUUID().toString();
+
+    HttpBatches(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url) {
+        this.http = http;
+        this.headers = headers;
+        this.peer = peer;
+        this.type = type;
+        this.url = url;
+    }
+
+    @Override
+    public Cancellable post(Batch batch, BatchSender.Outcome outcome) {
+        ResponseText text = new ResponseText();
+        AbortableRequest request = new AbortableRequest(http.newRequest(url)
+                .tag(peer.id())
+                .method(HttpMethod.POST)
+                .path(Protocol.batchPath(type))
+                .headers(headers)
+                .headers(fields -> {
+                    fields.put(Protocol.RAFT_TO, peer.id().toString())
+                            .put(Protocol.STREAM_ID, id)
+                            .put(Protocol.OFFSET, batch.offset());
+                    if (batch.position() == Batch.Position.FIRST) {
+                        fields.put(Protocol.DIAL, headers.nextDial());
+                    }
+                    if (batch.position() != Batch.Position.MIDDLE) {
+                        fields.put(Protocol.POSITION, batch.position().name().toLowerCase(Locale.ROOT));
+                    }
+                })
+                // Missing acknowledgements end a silent stream.
+                .idleTimeout(0, TimeUnit.MILLISECONDS)
+                .body(new ByteBufferRequestContent(Protocol.OCTETS, Buffers.split(batch.body())))
+                .onResponseHeaders(response -> {
+                    if (!isAccepted(response)) {
+                        AnyHostClient.closeAfter(response);
+                    }
+                })
+                .onResponseContent((response, content) -> text.add(content)));
+        request.send(result -> ended(batch, result, text, outcome));
+        return () -> request.abort(new PeerUnreachableException("the stream has been closed"));
+    }
+
+    private boolean isAccepted(Response response) {
+        return ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204)
+                || ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.ACCEPTED_202);
+    }
+
+    private void ended(Batch batch, Result result, ResponseText text, BatchSender.Outcome outcome) {
+        Response response = result.getResponse();
+        if (result.isSucceeded() && isAccepted(response)) {
+            if (batch.position() == Batch.Position.FIRST) {
+                ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
+            }
+            accepted(response, outcome);
+        } else if (response.getStatus() == HttpStatus.PAYLOAD_TOO_LARGE_413) {
+            outcome.failed(new FrameTooLargeException(
+                    url + " does not take a body of " + batch.body().remaining() + " bytes (413)"));
+        } else if (response.getStatus() >= HttpStatus.BAD_REQUEST_400
+                && response.getHeaders().contains(Protocol.CLUSTER_ID)) {
+            outcome.refused(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, text));
+        } else {
+            outcome.failed(ResponseErrors.ofStream(headers.cluster(), peer.id(), url, result, text));
+        }
+    }
+
+    private void accepted(Response response, BatchSender.Outcome outcome) {
+        String header = response.getHeaders().get(Protocol.ACK);
+        Matcher ack = ACK.matcher(String.valueOf(header));
+        if (ack.matches()) {
+            outcome.responded(new Batch.Response(
+                    new Acknowledgement(
+                            Long.parseLong(ack.group(1)), Long.parseLong(ack.group(2)), Long.parseLong(ack.group(3))),
+                    response.getStatus() == HttpStatus.NO_CONTENT_204));
+        } else {
+            outcome.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url + " responds with "
+                    + Protocol.ACK + " " + LogText.quoted(header) + ": expected three numbers"));
+        }
+    }
+}

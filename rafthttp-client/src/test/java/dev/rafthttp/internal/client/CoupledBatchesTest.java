@@ -1,0 +1,97 @@
+package dev.rafthttp.internal.client;
+
+import static dev.rafthttp.internal.client.ScriptedPeer.BATCH_MESSAGE;
+import static dev.rafthttp.internal.client.ScriptedPeer.STREAM_MESSAGE;
+import static dev.rafthttp.internal.client.Transports.REMOTE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.StreamType;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A coupler is told one outcome of a dial, also if that goes on with batches. */
+class CoupledBatchesTest {
+    private final RecordingCoupler coupler = new RecordingCoupler();
+    private final ScriptedPeer peer;
+    private final TransportRuntime runtime = new TransportRuntime(
+            Transports.config().build(), new RecordingCallback(), List.of(), coupler, MemoryBudget.unlimited());
+    private final PeerManager manager = new PeerManager(runtime);
+
+    CoupledBatchesTest() throws IOException {
+        peer = ScriptedPeer.listening()
+                .respond(STREAM_MESSAGE, "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n");
+        manager.addPeer(REMOTE, List.of(peer.url()));
+        runtime.start();
+        manager.start();
+    }
+
+    @AfterEach
+    void close() {
+        manager.close();
+        runtime.close();
+        peer.close();
+    }
+
+    private void dial() {
+        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        await().until(() -> !peer.heads(BATCH_MESSAGE).isEmpty());
+    }
+
+    private void closeStream() {
+        manager.streams()
+                .close(
+                        REMOTE,
+                        StreamType.MESSAGE,
+                        Direction.OUTBOUND,
+                        new PeerUnreachableException("the other half is gone"));
+    }
+
+    private void awaitEvents(String... events) {
+        await().during(Duration.ofMillis(100))
+                .untilAsserted(() -> assertThat(coupler.events()).containsExactly(events));
+    }
+
+    @Test
+    void shouldTellOnlyOfTheStreamWhenBatchesAreAccepted() {
+        peer.respond(
+                BATCH_MESSAGE, "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\nX-Rafthttp-Ack: 0 0 0\r\n\r\n");
+        dial();
+        awaitEvents("opened message OUTBOUND");
+
+        closeStream();
+
+        awaitEvents("opened message OUTBOUND", "closed message OUTBOUND");
+    }
+
+    @Test
+    void shouldTellThePeersRefusalOnceWhenBatchesAreRefusedForGood() {
+        peer.respond(BATCH_MESSAGE, DialFixture.refusal("412 Precondition Failed", "cluster ID mismatch"));
+
+        dial();
+
+        awaitEvents("refused message");
+        assertThat(coupler.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
+    }
+
+    @Test
+    void shouldTellOnceWhenTheDialIsGivenUpDuringItsFirstBatch() {
+        peer.on(BATCH_MESSAGE, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        dial();
+
+        closeStream();
+
+        awaitEvents("refused message");
+        await().until(() -> peer.serving() == 0);
+    }
+}

@@ -1,0 +1,98 @@
+package dev.rafthttp.internal.client;
+
+import static dev.rafthttp.internal.client.ScriptedPeer.BATCH_MESSAGE;
+import static dev.rafthttp.internal.client.ScriptedPeer.STREAM_MESSAGE;
+import static dev.rafthttp.internal.client.Transports.config;
+import static dev.rafthttp.internal.client.Transports.lane;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Lane;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Any number of 1xx responses may come before the final one. */
+class InterimResponsesTest extends DialFixture {
+    InterimResponsesTest() throws IOException {
+        super(DIALER);
+    }
+
+    static Stream<List<Integer>> statuses() {
+        return Stream.of(List.of(), List.of(100), List.of(100, 100), List.of(103), List.of(102, 100, 103, 100));
+    }
+
+    private static String interim(List<Integer> statuses) {
+        return statuses.stream()
+                .map(status -> "HTTP/1.1 " + status + " Interim\r\n\r\n")
+                .collect(Collectors.joining());
+    }
+
+    @ParameterizedTest
+    @MethodSource("statuses")
+    void shouldSendTheBodyWhenTheStreamIsAccepted(List<Integer> statuses) {
+        AtomicInteger chunks = new AtomicInteger();
+        peer.on(STREAM_MESSAGE, (head, in, out) -> {
+            out.write(RequestHead.ascii(interim(statuses) + ScriptedStream.ACCEPTED));
+            while (RequestHead.readChunk(in) != null) {
+                chunks.incrementAndGet();
+            }
+        });
+
+        start(config(), peer.url());
+
+        await().until(() -> chunks.get() >= 2);
+        assertThat(lane(manager, Lane.MESSAGE).attached()).isTrue();
+        assertThat(peer.heads(STREAM_MESSAGE)).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("statuses")
+    void shouldLogTheRefusalAndDialAgainWhenTheStreamIsRefused(List<Integer> statuses) {
+        peer.acceptStream(Lane.MSGAPP)
+                .respond(STREAM_MESSAGE, interim(statuses) + refusal("404 Not Found", "error sender not found"));
+
+        start(config(), peer.url());
+
+        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 3);
+        assertThat(log.warnings()).singleElement().asString().contains("answered 404 \"error sender not found\"");
+        assertThat(peer.heads(BATCH_MESSAGE)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("statuses")
+    void shouldDeliverAPostWhenItIsAccepted(List<Integer> statuses) {
+        peer.respond(ScriptedPeer.POST, interim(statuses) + "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n");
+        start(config(), peer.url());
+
+        manager.send(Transports.snapshot(1));
+
+        await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldEndTheDialAndDialAgainWhenNoFinalResponseComes(boolean hangsUp) {
+        peer.on(STREAM_MESSAGE, (head, in, out) -> {
+            out.write(RequestHead.ascii(interim(List.of(100, 100, 103))));
+            if (hangsUp) {
+                out.close();
+            }
+            in.transferTo(OutputStream.nullOutputStream());
+        });
+
+        start(config().dialTimeout(Duration.ofMillis(hangsUp ? 10_000 : 200)), peer.url());
+
+        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 2);
+        await().untilAsserted(() -> assertThat(log.warnings())
+                .anySatisfy(line -> assertThat(line)
+                        .contains("no message stream", hangsUp ? "cannot be reached" : "did not accept within")));
+    }
+}

@@ -1,0 +1,176 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.Reopening;
+import java.nio.ByteBuffer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts the finite posts of a {@link BatchSender} together again, and feeds the stream's receiver. It keeps at most one batch.
+ *
+ * <p>A post gets its response when Raft has taken all that it completes. Under backpressure it gets one earlier, so that this member
+ * still looks alive, and no proxy gives up.
+ *
+ * <p>Any thread. The state belongs to its own mailbox, which runs on the executor, because a batch may complete a large message.
+ */
+public final class BatchReceiver {
+
+    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
+
+    /** Responds to one post. Told once, in the mailbox. */
+    public interface Responder {
+
+        void respond(Batch.Response response);
+
+        void refuse(Refusal refusal, String why);
+    }
+
+    private final Scheduler scheduler;
+    private final long holdNanos;
+    private final Mailbox mailbox;
+    private final StreamReceiver receiver;
+
+    /** How many bytes of the stream have arrived. */
+    private long offset;
+
+    private ByteBuffer unread = NO_BYTES;
+
+    /** Whether the receiver has stopped, and has not been offered the rest since. */
+    private boolean paused;
+
+    private @Nullable Throwable closeCause;
+    private @Nullable Responder waiting;
+    private Cancellable deadline = Cancellable.NONE;
+
+    BatchReceiver(PeerEnvironment environment, Function<InboundStream, StreamReceiver> accept) {
+
+        this.scheduler = environment.scheduler();
+        this.holdNanos = environment.config().ackIdleInterval().toNanos();
+        this.mailbox = new Mailbox(environment.executor());
+        this.receiver = accept.apply(new InboundStream() {
+            @Override
+            public void close(Throwable cause) {
+                mailbox.executeLater(() -> closed(cause));
+            }
+
+            @Override
+            public void resume() {
+                mailbox.executeLater(BatchReceiver.this::readIfPaused);
+            }
+        });
+    }
+
+    boolean isClosed() {
+        return receiver.isClosed();
+    }
+
+    /** Closes the stream. Later batches are refused. */
+    public void close(Throwable cause) {
+        receiver.close(cause);
+    }
+
+    /** Takes a batch, which may repeat earlier ones. */
+    public void receive(Batch batch, Responder responder) {
+        mailbox.executeLater(() -> take(batch, responder));
+    }
+
+    private void take(Batch batch, Responder responder) {
+        // An earlier post that still waits has been given up by its sender.
+        respond();
+        long end = batch.offset() + batch.body().remaining();
+        boolean isLast = batch.position() == Batch.Position.LAST;
+        if (closeCause != null && !(isLast && closeCause instanceof Reopening)) {
+            responder.refuse(Refusal.UNKNOWN_STREAM, "it has been closed: " + closeCause.getMessage());
+        } else if (batch.offset() > offset || (paused && (end > offset || isLast)) || (isLast && end != offset)) {
+            responder.refuse(
+                    Refusal.OFFSET_MISMATCH,
+                    "bytes " + batch.offset() + " to " + end + " came, but the stream has " + offset
+                            + (paused ? ", and applies backpressure" : ""));
+        } else {
+            waiting = responder;
+            if (end > offset) {
+                unread = batch.body().position(batch.body().limit() - (int) (end - offset));
+                offset = end;
+                read();
+            } else if (isLast) {
+                end();
+            }
+            respondWhenConsumed();
+        }
+    }
+
+    private void readIfPaused() {
+        if (paused) {
+            read();
+            if (!paused) {
+                respond();
+            }
+        }
+    }
+
+    private void read() {
+        try {
+            paused = !receiver.receive(unread);
+            if (!paused) {
+                unread = NO_BYTES;
+            }
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    private void end() {
+        try {
+            receiver.end();
+            closeCause = new Reopening();
+            receiver.close(closeCause);
+        } catch (CorruptFrameException e) {
+            fail(e);
+        }
+    }
+
+    private void fail(Throwable cause) {
+        receiver.close(cause);
+        closed(cause);
+    }
+
+    private void respondWhenConsumed() {
+        if (!paused) {
+            respond();
+        } else if (waiting != null) {
+            deadline = scheduler.schedule(() -> mailbox.execute(this::respond), holdNanos);
+        }
+    }
+
+    private void respond() {
+        Responder responder = takeWaiting();
+        if (responder != null) {
+            responder.respond(new Batch.Response(receiver.acknowledgement(), !paused));
+        }
+    }
+
+    private @Nullable Responder takeWaiting() {
+        Responder responder = waiting;
+        waiting = null;
+        deadline.cancel();
+        return responder;
+    }
+
+    private void closed(Throwable cause) {
+        if (closeCause != null) {
+            return;
+        }
+        closeCause = cause;
+        paused = false;
+        unread = NO_BYTES;
+        Responder responder = takeWaiting();
+        if (responder != null) {
+            responder.refuse(Refusal.UNKNOWN_STREAM, "it has been closed: " + cause.getMessage());
+        }
+    }
+}

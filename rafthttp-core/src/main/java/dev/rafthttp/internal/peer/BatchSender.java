@@ -1,0 +1,313 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.Batch.Position;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.StreamType;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Iterator;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A push stream that goes as a series of finite posts, for proxies that do not let a long request pass. It is the same byte stream,
+ * so the lane's encoder, order and acknowledgements stay as they are.
+ *
+ * <p>One post is under way at a time, and what is written meanwhile gathers for the next. A post that fails is repeated; the
+ * receiver knows by the offset what it has already.
+ *
+ * <p>Any thread. The state belongs to its own mailbox.
+ */
+public final class BatchSender implements DialledStream, StreamSink {
+
+    /** The size of a batch follows the link, so that a slow one still brings an acknowledgement per second. */
+    private static final int MIN_BYTES = 8 << 10;
+
+    private static final int FIRST_BYTES = 16 << 10;
+    private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
+
+    /** A proxy that reloads, or closes a kept connection, fails one post. After more, the peer is gone. */
+    private static final int MAX_RETRIES = 3;
+
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** Sends the batches of one stream. */
+    @FunctionalInterface
+    public interface Transport {
+
+        /**
+         * Starts a post, without blocking.
+         *
+         * @param outcome told once how it ended, on any thread
+         * @return aborts the post
+         */
+        Cancellable post(Batch batch, Outcome outcome);
+    }
+
+    /** How a post ended. */
+    public interface Outcome {
+
+        void responded(Batch.Response response);
+
+        /** The peer itself has refused the batch. */
+        void refused(RaftTransportException cause);
+
+        /** No response came from the peer. With {@link FrameTooLargeException}, a proxy limits the size of bodies. */
+        void failed(RaftTransportException cause);
+    }
+
+    private final Scheduler scheduler;
+    private final Peer peer;
+    private final StreamType type;
+    private final Transport transport;
+    private final Listener listener;
+    private final Mailbox mailbox;
+
+    /** What has been written, from {@link #offset} on. */
+    private final Queue<byte[]> pending = new ArrayDeque<>();
+
+    /** How many bytes of the first array are before the offset. */
+    private int skipped;
+
+    private long pendingBytes;
+    private long offset;
+    private int batchBytes = FIRST_BYTES;
+    private int maxBatchBytes = Protocol.MAX_BATCH_BYTES;
+    private long quickestNanos = Long.MAX_VALUE;
+    private int retries;
+    private boolean backpressure;
+    private boolean ending;
+    private boolean over;
+
+    /** Null until the peer has accepted the stream. */
+    private @Nullable OutboundStream stream;
+
+    private @Nullable Post underWay;
+
+    /** The write that is completed when few enough bytes are pending. */
+    private @Nullable WriteCompletion waiting;
+
+    public BatchSender(
+            PeerEnvironment environment, Peer peer, StreamType type, Transport transport, Listener listener) {
+        this.scheduler = environment.scheduler();
+        this.peer = peer;
+        this.type = type;
+        this.transport = transport;
+        this.listener = listener;
+        this.mailbox = new Mailbox(environment.executor());
+    }
+
+    @Override
+    public void open() {
+        mailbox.execute(this::postNext);
+    }
+
+    @Override
+    public void dialTimedOut(long timeoutMillis) {
+        mailbox.execute(() -> {
+            if (stream == null) {
+                end(new PeerUnreachableException(
+                        "peer " + peer.id() + " did not accept within " + timeoutMillis + " ms"));
+            }
+        });
+    }
+
+    @Override
+    public void write(ByteBuffer piece, WriteCompletion completion) {
+        byte[] copy = new byte[piece.remaining()];
+        piece.get(copy);
+        mailbox.execute(() -> {
+            if (over) {
+                completion.failed(new PeerUnreachableException("the stream has been closed"));
+                return;
+            }
+            pending.add(copy);
+            pendingBytes += copy.length;
+            waiting = completion;
+            postNext();
+        });
+    }
+
+    @Override
+    public void finish() {
+        mailbox.execute(() -> {
+            if (stream != null) {
+                stream.finish();
+            }
+        });
+    }
+
+    @Override
+    public void end() {
+        mailbox.execute(() -> {
+            ending = true;
+            postNext();
+        });
+    }
+
+    @Override
+    public void close(Throwable cause) {
+        mailbox.execute(() -> end(cause));
+    }
+
+    private void postNext() {
+        if (!over && underWay == null && (stream == null || backpressure || pendingBytes > 0 || ending)) {
+            int bytes = backpressure ? 0 : (int) Math.min(pendingBytes, batchBytes);
+            Position position =
+                    stream == null ? Position.FIRST : backpressure || bytes > 0 ? Position.MIDDLE : Position.LAST;
+            new Post(position, bytes).start();
+        }
+        // No more than the next batch gathers, or an urgent message would wait behind it.
+        WriteCompletion written = waiting;
+        if (written != null && pendingBytes - (underWay == null ? 0 : underWay.bytes) < batchBytes) {
+            waiting = null;
+            written.succeeded();
+        }
+    }
+
+    private ByteBuffer peek(int bytes) {
+        ByteBuffer body = ByteBuffer.allocate(bytes);
+        int from = skipped;
+        for (Iterator<byte[]> arrays = pending.iterator(); body.hasRemaining(); from = 0) {
+            byte[] next = arrays.next();
+            body.put(next, from, Math.min(next.length - from, body.remaining()));
+        }
+        return body.flip();
+    }
+
+    private void advance(int bytes) {
+        offset += bytes;
+        pendingBytes -= bytes;
+        skipped += bytes;
+        while (!pending.isEmpty() && skipped >= pending.element().length) {
+            skipped -= pending.remove().length;
+        }
+    }
+
+    private final class Post implements Outcome {
+
+        private final Position position;
+        private final int bytes;
+        private final long startNanos = scheduler.nanoTime();
+        private Cancellable abort = Cancellable.NONE;
+
+        Post(Position position, int bytes) {
+            this.position = position;
+            this.bytes = bytes;
+        }
+
+        void start() {
+            underWay = this;
+            try {
+                abort = transport.post(new Batch(offset, position, peek(bytes)), this);
+            } catch (RuntimeException | Error e) {
+                end(e);
+                throw e;
+            }
+        }
+
+        private void ended(Runnable event) {
+            mailbox.execute(() -> {
+                if (equals(underWay)) {
+                    abort = Cancellable.NONE;
+                    event.run();
+                }
+            });
+        }
+
+        @Override
+        public void responded(Batch.Response response) {
+            ended(() -> onResponse(this, response));
+        }
+
+        @Override
+        public void refused(RaftTransportException cause) {
+            ended(() -> end(cause));
+        }
+
+        @Override
+        public void failed(RaftTransportException cause) {
+            ended(() -> onFailure(this, cause));
+        }
+    }
+
+    private void onResponse(Post post, Batch.Response response) {
+        underWay = null;
+        retries = 0;
+        backpressure = !response.isConsumed();
+        advance(post.bytes);
+        adaptSize(post);
+        if (stream == null) {
+            stream = peer.attach(type, this, true);
+            listener.opened();
+        }
+        if (post.bytes > 0) {
+            stream.posted(post.startNanos);
+        }
+        stream.acknowledged(response.acknowledgement());
+        if (post.position == Position.LAST) {
+            over = true;
+            stream.responseEnded(new PeerUnreachableException("the stream has ended"));
+            listener.lost();
+        }
+        postNext();
+    }
+
+    private void adaptSize(Post post) {
+        long took = scheduler.nanoTime() - post.startNanos;
+        quickestNanos = Math.min(quickestNanos, took);
+        if (took - quickestNanos > SLOW_NANOS) {
+            batchBytes = Math.max(MIN_BYTES, batchBytes / 2);
+        } else if (post.bytes == batchBytes && took - quickestNanos < QUICK_NANOS) {
+            batchBytes = Math.min(maxBatchBytes, 2 * batchBytes);
+        }
+    }
+
+    private void onFailure(Post post, RaftTransportException cause) {
+        if (cause instanceof FrameTooLargeException && post.bytes > MIN_BYTES) {
+            maxBatchBytes = Math.max(MIN_BYTES, post.bytes / 2);
+            batchBytes = maxBatchBytes;
+            new Post(post.position, batchBytes).start();
+        } else if (stream == null || retries == MAX_RETRIES) {
+            end(cause);
+        } else {
+            // The same bytes, because the receiver may have them, and may apply backpressure.
+            post.abort = scheduler.schedule(
+                    () -> post.ended(() -> new Post(post.position, post.bytes).start()), RETRY_NANOS * retries++);
+        }
+    }
+
+    private void end(Throwable cause) {
+        if (over) {
+            return;
+        }
+        over = true;
+        pending.clear();
+        Post post = underWay;
+        underWay = null;
+        if (post != null) {
+            post.abort.cancel();
+        }
+        if (stream == null) {
+            listener.refused(
+                    cause instanceof RaftTransportException ours
+                            ? ours
+                            : new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + cause, cause));
+            return;
+        }
+        stream.close(cause);
+        if (waiting != null) {
+            waiting.failed(cause);
+            waiting = null;
+        }
+        listener.lost();
+    }
+}

@@ -1,0 +1,179 @@
+package dev.rafthttp.internal.peer;
+
+import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.internal.peer.Batch.Position;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.StreamType;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class BatchReceiverTest {
+    private static final ByteBuffer STREAM = PeerBench.frames(heartbeat(1), heartbeat(2), heartbeat(3));
+    private static final int FRAME = STREAM.remaining() / 3;
+
+    private final PeerBench bench = new PeerBench();
+    private final BatchReceiver receiver =
+            bench.peer.acceptBatches(StreamType.MESSAGE, "one", new DialNumber("process", 2));
+
+    /** The outcomes of a post: how many messages were consumed or are backpressured, or the refusal. */
+    private List<String> post(Batch batch) {
+        List<String> outcomes = new ArrayList<>();
+        receiver.receive(batch, new BatchReceiver.Responder() {
+            @Override
+            public void respond(Batch.Response response) {
+                outcomes.add((response.isConsumed() ? "consumed " : "backpressure ")
+                        + response.acknowledgement().delivered());
+            }
+
+            @Override
+            public void refuse(Refusal refusal, String why) {
+                outcomes.add(refusal.name());
+            }
+        });
+        bench.settle();
+        return outcomes;
+    }
+
+    private List<String> post(int from, int to) {
+        return post(new Batch(from, Position.MIDDLE, STREAM.slice(from, to - from)));
+    }
+
+    private List<String> last(int offset) {
+        return post(new Batch(offset, Position.LAST, ByteBuffer.allocate(0)));
+    }
+
+    @Test
+    void shouldDeliverEachMessageOnceWhenBatchesCutFramesAndAreRepeatedOrOverlap() {
+        assertThat(post(0, 3)).containsExactly("consumed 0");
+        assertThat(post(3, FRAME + 1)).containsExactly("consumed 1");
+        assertThat(post(3, FRAME + 1)).containsExactly("consumed 1");
+        assertThat(post(0, 3)).containsExactly("consumed 1");
+        assertThat(post(3, 3 * FRAME)).containsExactly("consumed 3");
+
+        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2", "MsgHeartbeat 3");
+    }
+
+    @Test
+    void shouldRefuseABatchAndKeepTheStreamWhenBytesAreMissingBeforeIt() {
+        assertThat(post(FRAME, 2 * FRAME)).containsExactly("OFFSET_MISMATCH");
+        assertThat(last(1)).containsExactly("OFFSET_MISMATCH");
+
+        assertThat(post(0, FRAME)).containsExactly("consumed 1");
+        assertThat(last(0)).containsExactly("OFFSET_MISMATCH");
+    }
+
+    @Test
+    void shouldRespondInTimeAndTakeNoMoreBytesWhenRaftAppliesBackpressure() {
+        bench.raft.room().holdWhen(message -> true);
+        List<String> held = post(0, 2 * FRAME);
+        bench.pass(499);
+        assertThat(held).isEmpty();
+        bench.pass(1);
+        assertThat(held).containsExactly("backpressure 0");
+        assertThat(post(2 * FRAME, 3 * FRAME)).containsExactly("OFFSET_MISMATCH");
+        assertThat(last(2 * FRAME)).containsExactly("OFFSET_MISMATCH");
+
+        List<String> poll = post(2 * FRAME, 2 * FRAME);
+        assertThat(poll).isEmpty();
+        bench.raft.room().release();
+        bench.pass(1000);
+
+        assertThat(poll).containsExactly("consumed 2");
+        assertThat(post(2 * FRAME, 3 * FRAME)).containsExactly("consumed 3");
+    }
+
+    @Test
+    void shouldRespondToAWaitingPostWhenItIsRepeated() {
+        bench.raft.room().holdWhen(message -> true);
+        List<String> givenUp = post(0, FRAME);
+
+        List<String> repeated = post(0, FRAME);
+        bench.raft.room().release();
+        bench.settle();
+
+        assertThat(givenUp).containsExactly("backpressure 0");
+        assertThat(repeated).containsExactly("consumed 1");
+    }
+
+    @Test
+    void shouldEndTheStreamAndAcceptOnlyItsRepetitionWhenTheLastBatchComes() {
+        post(0, FRAME);
+
+        assertThat(last(FRAME)).containsExactly("consumed 1");
+
+        assertThat(bench.peer.hasStream(StreamType.MESSAGE, Direction.INBOUND)).isFalse();
+        assertThat(last(FRAME)).containsExactly("consumed 1");
+        assertThat(post(FRAME, 2 * FRAME)).containsExactly("UNKNOWN_STREAM");
+        assertThat(bench.metrics.count("corrupt", Lane.MESSAGE)).isZero();
+    }
+
+    @Test
+    void shouldRefuseTheLastBatchWhenItComesWithinAFrame() {
+        post(0, FRAME - 1);
+
+        assertThat(last(FRAME - 1)).containsExactly("UNKNOWN_STREAM");
+        assertThat(bench.metrics.count("corrupt", Lane.MESSAGE)).isOne();
+    }
+
+    @Test
+    void shouldCloseTheStreamWhenTheBytesAreNoFrames() {
+        assertThat(post(new Batch(0, Position.MIDDLE, ByteBuffer.allocate(8).putLong(0, -1))))
+                .containsExactly("UNKNOWN_STREAM");
+
+        assertThat(bench.peer.hasStream(StreamType.MESSAGE, Direction.INBOUND)).isFalse();
+    }
+
+    @Test
+    void shouldRefuseTheWaitingPostAndLaterOnesWhenANewerStreamReplacesIt() {
+        bench.raft.room().holdWhen(message -> true);
+        List<String> held = post(0, 2 * FRAME);
+
+        BatchReceiver newer = bench.peer.acceptBatches(StreamType.MESSAGE, "two", new DialNumber("process", 3));
+        bench.raft.room().release();
+        bench.pass(1000);
+
+        assertThat(held).containsExactly("UNKNOWN_STREAM");
+        assertThat(last(2 * FRAME)).containsExactly("UNKNOWN_STREAM");
+        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
+        assertThat(bench.peer.batches(StreamType.MESSAGE, "one")).isEmpty();
+        assertThat(bench.peer.batches(StreamType.MESSAGE, "two")).contains(newer);
+    }
+
+    @Test
+    void shouldCloseTheStreamWhenNoBatchComesForTheStreamTimeout() {
+        bench.peer.start();
+        post(0, FRAME);
+
+        bench.pass(1600);
+
+        assertThat(post(FRAME, 2 * FRAME)).containsExactly("UNKNOWN_STREAM");
+    }
+
+    @Test
+    void shouldKeepTheStreamWhenDialsThatWereGivenUpBeforeItArriveLate() {
+        DialNumber earlier = new DialNumber("process", 1);
+        List<Throwable> closed = new ArrayList<>();
+
+        bench.peer.accept(StreamType.MESSAGE, new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier);
+        BatchReceiver late = bench.peer.acceptBatches(StreamType.MESSAGE, "late", earlier);
+
+        assertThat(closed).hasSize(1);
+        assertThat(late.isClosed()).isTrue();
+        assertThat(bench.peer.batches(StreamType.MESSAGE, "one")).containsSame(receiver);
+        assertThat(post(0, FRAME)).containsExactly("consumed 1");
+    }
+
+    @Test
+    void shouldReplaceTheStreamWhenARestartedProcessDialsWithALowerNumber() {
+        bench.peer.acceptBatches(StreamType.MESSAGE, "new", new DialNumber("restarted", 1));
+
+        assertThat(receiver.isClosed()).isTrue();
+    }
+}

@@ -1,0 +1,271 @@
+package dev.rafthttp.internal.peer;
+
+import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static dev.rafthttp.fixture.TestMessages.proposal;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.Batch.Position;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class BatchSenderTest {
+    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+
+    private final PeerBench bench = new PeerBench();
+    private final Queue<Post> underWay = new ArrayDeque<>();
+    private final List<String> events = new ArrayList<>();
+
+    /** The bytes of the posts that got a response. */
+    private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
+
+    private final BatchSender sender = new BatchSender(
+            bench.fixture.environment(),
+            bench.peer,
+            StreamType.MESSAGE,
+            (batch, outcome) -> {
+                assertThat(underWay).isEmpty();
+                underWay.add(new Post(batch, outcome));
+                return () -> events.add("aborted");
+            },
+            new DialledStream.Listener() {
+                @Override
+                public void opened() {
+                    events.add("opened");
+                }
+
+                @Override
+                public void lost() {
+                    events.add("lost");
+                }
+
+                @Override
+                public void refused(RaftTransportException cause) {
+                    events.add("refused: " + cause.getMessage());
+                }
+
+                @Override
+                public void nearKeyLimit() {}
+
+                @Override
+                public boolean hasSuccessor() {
+                    return false;
+                }
+            });
+
+    private record Post(Batch batch, BatchSender.Outcome outcome) {}
+
+    private Batch next() {
+        bench.settle();
+        return underWay.element().batch;
+    }
+
+    private Batch respond(long delivered, boolean isConsumed) {
+        Batch batch = next();
+        assertThat(batch.offset()).isEqualTo(taken.size());
+        taken.writeBytes(batch.body().array());
+        underWay.remove().outcome.responded(new Batch.Response(new Acknowledgement(delivered, 0, 0), isConsumed));
+        bench.pass(1);
+        return batch;
+    }
+
+    private void fail(RaftTransportException cause) {
+        bench.settle();
+        underWay.remove().outcome.failed(cause);
+        bench.pass(100);
+    }
+
+    private void open() {
+        sender.open();
+        assertThat(respond(0, true).position()).isEqualTo(Position.FIRST);
+    }
+
+    /** Responds until all is posted, and returns the sizes of the batches. */
+    private List<Integer> drain() {
+        List<Integer> sizes = new ArrayList<>();
+        for (bench.settle(); !underWay.isEmpty(); ) {
+            sizes.add(respond(0, true).body().remaining());
+        }
+        return sizes;
+    }
+
+    private void assertTaken(Message... messages) {
+        assertThat(ByteBuffer.wrap(taken.toByteArray())).isEqualTo(PeerBench.framesAsGiven(messages));
+    }
+
+    @Test
+    void shouldGatherMessagesWhenAPostIsUnderWay() {
+        open();
+        bench.send(heartbeat(1), heartbeat(2), heartbeat(3));
+
+        respond(1, true);
+        assertTaken(heartbeat(1));
+        respond(3, true);
+
+        assertTaken(heartbeat(1), heartbeat(2), heartbeat(3));
+        assertThat(underWay).isEmpty();
+        assertThat(bench.status(Lane.MESSAGE).batched()).isTrue();
+        assertThat(bench.status(Lane.MESSAGE).delivered()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldGrowBatchesUpToTheLimitWhenAMessageIsLarge() {
+        open();
+
+        bench.send(proposal(1, 4 << 20));
+
+        assertThat(Collections.max(drain())).isEqualTo(Protocol.MAX_BATCH_BYTES);
+        assertTaken(proposal(1, 4 << 20));
+    }
+
+    @Test
+    void shouldShrinkBatchesWhenTheLinkIsSlow() {
+        open();
+        bench.send(proposal(1, 1 << 20));
+
+        for (int i = 0; i < 6; i++) {
+            bench.pass(1000);
+            respond(0, true);
+        }
+
+        assertThat(next().body().remaining()).isEqualTo(8 << 10);
+    }
+
+    @Test
+    void shouldKeepBatchesSmallerWhenAProxyRespondsWith413() {
+        open();
+        bench.send(proposal(1, 1 << 20));
+
+        while (next().body().remaining() <= 32 << 10) {
+            respond(0, true);
+        }
+        fail(new FrameTooLargeException("413"));
+
+        assertThat(Collections.max(drain())).isEqualTo(32 << 10);
+        assertTaken(proposal(1, 1 << 20));
+    }
+
+    @Test
+    void shouldRepeatTheSameBytesWhenAPostFails() {
+        open();
+        for (int i = 1; i <= 2; i++) {
+            bench.send(heartbeat(i));
+            Batch first = next();
+            fail(RESET);
+            fail(RESET);
+            fail(RESET);
+            assertThat(respond(i, true)).isEqualTo(first);
+        }
+
+        assertThat(events).containsExactly("opened");
+        assertThat(bench.raft.unreachable()).isEmpty();
+    }
+
+    @Test
+    void shouldLoseTheStreamWhenAPostFailsFourTimes() {
+        open();
+        bench.send(heartbeat(1));
+
+        for (int i = 0; i < 4; i++) {
+            fail(RESET);
+        }
+
+        assertThat(events).containsExactly("opened", "lost");
+        assertThat(underWay).isEmpty();
+        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
+        assertThat(bench.status(Lane.MESSAGE).batched()).isFalse();
+    }
+
+    @Test
+    void shouldLoseTheStreamAtOnceWhenThePeerRefusesABatch() {
+        open();
+        bench.send(heartbeat(1));
+
+        underWay.remove().outcome.refused(RESET);
+        bench.pass(100);
+
+        assertThat(events).containsExactly("opened", "lost");
+        assertThat(underWay).isEmpty();
+    }
+
+    @Test
+    void shouldPollAndLeaveMessagesInTheQueueWhenThePeerAppliesBackpressure() {
+        Message[] messages =
+                LongStream.range(0, 20).mapToObj(i -> proposal(i, 50 << 10)).toArray(Message[]::new);
+        open();
+        bench.send(messages);
+        respond(0, false);
+
+        for (int i = 0; i < 5; i++) {
+            assertThat(respond(0, false).body().remaining()).isZero();
+        }
+
+        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isGreaterThan(12);
+        drain();
+        assertTaken(messages);
+    }
+
+    @Test
+    void shouldPostTheLastBatchAfterAllIsConsumedWhenItIsFinished() {
+        open();
+        bench.send(heartbeat(1));
+        sender.finish();
+        bench.send(heartbeat(2));
+
+        respond(0, false);
+        assertThat(respond(1, true).position()).isEqualTo(Position.MIDDLE);
+        assertThat(respond(1, true).position()).isEqualTo(Position.LAST);
+
+        assertThat(events).containsExactly("opened", "lost");
+        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isZero();
+        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isOne();
+        assertThat(bench.raft.unreachable()).isEmpty();
+    }
+
+    @Test
+    void shouldAbortThePostAndEndOnceWhenItIsClosed() {
+        open();
+        bench.send(heartbeat(1));
+
+        sender.close(RESET);
+        sender.close(RESET);
+        respond(1, true);
+
+        assertThat(events).containsExactly("opened", "aborted", "lost");
+        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
+    }
+
+    @Test
+    void shouldBeRefusedWithoutARetryWhenTheFirstPostFails() {
+        sender.open();
+
+        fail(RESET);
+
+        assertThat(events).containsExactly("refused: connection reset");
+        assertThat(underWay).isEmpty();
+    }
+
+    @Test
+    void shouldNotOpenWhenTheResponseComesAfterTheDialHasTimedOut() {
+        sender.open();
+
+        sender.dialTimedOut(1000);
+        respond(0, true);
+
+        assertThat(events).containsExactly("aborted", "refused: peer 2 did not accept within 1000 ms");
+        assertThat(bench.status(Lane.MESSAGE).attached()).isFalse();
+    }
+}

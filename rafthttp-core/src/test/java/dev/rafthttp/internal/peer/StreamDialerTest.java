@@ -1,0 +1,288 @@
+package dev.rafthttp.internal.peer;
+
+import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.Connector.Passage;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import dev.rafthttp.testkit.LogLines;
+import java.net.URI;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** How a dialer chooses between a stream and batches, and when it renews a stream that passes a proxy. */
+class StreamDialerTest {
+    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+
+    private final PeerBench bench = new PeerBench();
+    private final LogLines log = LogLines.of(StreamDialer.class);
+    private final List<Dial> dials = new ArrayList<>();
+    private final Queue<Consumer<Passage>> trials = new ArrayDeque<>();
+    private final StreamDialer dialer = new StreamDialer(
+            bench.fixture.environment(),
+            new Connector() {
+                @Override
+                public DialledStream newStream(
+                        StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
+                    return new Dial(false, listener);
+                }
+
+                @Override
+                public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+                    return new Dial(true, listener);
+                }
+
+                @Override
+                public void tryStream(URI url, Consumer<Passage> result) {
+                    trials.add(result);
+                }
+
+                @Override
+                public Optional<Object> certificates(URI url) {
+                    return Optional.empty();
+                }
+
+                @Override
+                public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result) {
+                    result.accept(Optional.empty());
+                }
+            },
+            bench.peer,
+            StreamType.MESSAGE);
+
+    /** Nobody responds to it, unless the test says so. */
+    private final class Dial implements DialledStream {
+        final boolean isBatched;
+        final Listener listener;
+        boolean isProxied;
+        boolean isFinished;
+
+        Dial(boolean isBatched, Listener listener) {
+            this.isBatched = isBatched;
+            this.listener = listener;
+        }
+
+        @Override
+        public void open() {
+            dials.add(this);
+        }
+
+        @Override
+        public void dialTimedOut(long timeoutMillis) {
+            listener.refused(new PeerUnreachableException("timed out"));
+        }
+
+        @Override
+        public void finish() {
+            isFinished = true;
+            listener.lost();
+        }
+
+        @Override
+        public boolean isProxied() {
+            return isProxied;
+        }
+
+        @Override
+        public boolean mayBeBlockedByProxy() {
+            return !isBatched;
+        }
+
+        @Override
+        public void close(Throwable cause) {
+            listener.refused(RESET);
+        }
+    }
+
+    @BeforeEach
+    void start() {
+        bench.peer.mailbox().execute(dialer::start);
+    }
+
+    @AfterEach
+    void close() {
+        log.close();
+    }
+
+    private Dial last() {
+        return dials.get(dials.size() - 1);
+    }
+
+    private Dial accept(boolean isProxied) {
+        Dial dial = last();
+        dial.isProxied = isProxied;
+        dial.listener.opened();
+        bench.pass(1);
+        return dial;
+    }
+
+    private Dial fallBack() {
+        awaitRedial();
+        assertThat(last().isBatched).isTrue();
+        return accept(false);
+    }
+
+    private void endTrial(Passage passage) {
+        trials.remove().accept(passage);
+        bench.pass(1);
+    }
+
+    private void refuse(int status, Map<String, List<String>> headers) {
+        PeerUnreachableException cause = new PeerUnreachableException("answered " + status);
+        cause.initCause(new RefusalResponse(status, headers, ""));
+        last().listener.refused(cause);
+        bench.settle();
+    }
+
+    private void awaitRedial() {
+        for (int before = dials.size(), millis = 0; dials.size() == before; millis++) {
+            assertThat(millis).isLessThan(60_000);
+            bench.pass(1);
+        }
+    }
+
+    @Test
+    void shouldKeepMessagesAndReportNothingWhenBatchesFollowAnUnansweredDial() {
+        bench.send(heartbeat(1));
+
+        fallBack();
+
+        assertThat(dials).hasSize(2);
+        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isOne();
+        assertThat(bench.raft.unreachable()).isEmpty();
+    }
+
+    @Test
+    void shouldFailOnceWithTheCauseOfTheStreamWhenThePeerKnowsNoBatches() {
+        bench.pass(1000);
+
+        refuse(404, Map.of(Protocol.CLUSTER_ID, List.of("c1")));
+        awaitRedial();
+
+        assertThat(log.warnings()).containsExactly("no message stream to peer 2: timed out; dialling again");
+        assertThat(bench.raft.unreachable()).hasSize(1);
+        assertThat(last().isBatched).isFalse();
+    }
+
+    @Test
+    void shouldNotGoOnWithBatchesWhenTheDialWasAbandoned() {
+        bench.peer.mailbox().execute(() -> dialer.abandon(RESET));
+
+        awaitRedial();
+
+        assertThat(dials).noneMatch(dial -> dial.isBatched);
+    }
+
+    @Test
+    void shouldWarnOnceAndReturnToAStreamWhenALaterTrialPasses() {
+        Dial batches = fallBack();
+        endTrial(Passage.BLOCKED);
+        for (long pause : new long[] {15_000, 30_000, 60_000, 120_000, 240_000, 240_000}) {
+            bench.pass(pause - 100);
+            assertThat(trials).isEmpty();
+            bench.pass(100);
+            endTrial(pause == 30_000 ? Passage.UNKNOWN : Passage.BLOCKED);
+        }
+        assertThat(batches.isFinished).isFalse();
+
+        bench.pass(240_000);
+        endTrial(Passage.CLEAR);
+
+        assertThat(batches.isFinished).isTrue();
+        assertThat(accept(false).isBatched).isFalse();
+        assertThat(log.warnings()).singleElement().asString().contains("go in batches", "proxy_request_buffering off");
+        assertThat(log.texts()).last().asString().contains("pass again");
+    }
+
+    @Test
+    void shouldTryAStreamAtOnceWhenADialWasUnansweredAgainAfterADirectStream() {
+        fallBack();
+        endTrial(Passage.CLEAR);
+        accept(false).listener.lost();
+        awaitRedial();
+
+        fallBack();
+
+        assertThat(trials).hasSize(1);
+        assertThat(log.warnings()).isEmpty();
+    }
+
+    @Test
+    void shouldChangeToBatchesWhenAProxyDelaysTheStream() {
+        Dial stream = accept(true);
+
+        endTrial(Passage.DELAYED);
+
+        assertThat(stream.isFinished).isTrue();
+        assertThat(last().isBatched).isTrue();
+        assertThat(log.warnings()).singleElement().asString().contains("option http-no-delay");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"502, false, true", "503, true, true", "404, true, false", "404, false, false", "501, false, false"})
+    void shouldDialAStreamNextOnlyWhenThePeerMayNotKnowBatches(int status, boolean isFromMember, boolean staysBatched) {
+        fallBack().listener.lost();
+        awaitRedial();
+        assertThat(last().isBatched).isTrue();
+
+        refuse(status, isFromMember ? Map.of(Protocol.CLUSTER_ID, List.of("c1")) : Map.of());
+        awaitRedial();
+
+        assertThat(last().isBatched).isEqualTo(staysBatched);
+    }
+
+    @Test
+    void shouldNeitherTryNorRenewWhenTheStreamIsDirect() {
+        accept(false);
+
+        bench.pass(60_000);
+
+        assertThat(dials).hasSize(1);
+        assertThat(trials).isEmpty();
+    }
+
+    @Test
+    void shouldRenewAStreamBeforeItsMaximumAgeWhenItPassesAProxy() {
+        Dial stream = accept(true);
+        endTrial(Passage.CLEAR);
+        bench.pass(19_900);
+        assertThat(stream.isFinished).isFalse();
+
+        bench.pass(5200);
+
+        assertThat(stream.isFinished).isTrue();
+        assertThat(dials.get(1).isBatched).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10200, true", "13000, false"})
+    void shouldRenewEarlierOnlyWhenTwoStreamsWereLostAtTheSameAge(long secondAge, boolean isRenewed) {
+        for (long age : new long[] {10_000, secondAge}) {
+            Dial stream = accept(true);
+            bench.pass(age);
+            stream.listener.lost();
+            awaitRedial();
+        }
+
+        Dial third = accept(true);
+        bench.pass(9900);
+
+        assertThat(third.isFinished).isEqualTo(isRenewed);
+    }
+}

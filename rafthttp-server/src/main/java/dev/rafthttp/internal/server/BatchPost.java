@@ -1,0 +1,165 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.jetty.MinDataRate;
+import dev.rafthttp.internal.peer.Acknowledgement;
+import dev.rafthttp.internal.peer.Batch;
+import dev.rafthttp.internal.peer.Batch.Position;
+import dev.rafthttp.internal.peer.BatchReceiver;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.LogText;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.regex.Pattern;
+import org.eclipse.jetty.util.BufferUtil;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One finite post of a stream: collects its body, gives it to the stream's receiver, and responds. */
+final class BatchPost implements ContentReader.Sink {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BatchPost.class);
+    private static final Pattern ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
+    private static final Pattern OFFSET = Pattern.compile("\\d{1,18}");
+
+    private final ClusterGuard guard;
+    private final AsyncContext exchange;
+    private final Headers headers;
+    private final BatchReceiver stream;
+    private final MemoryBudget.Charge charge;
+    private final MinDataRate pace;
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+
+    /** What the headers of a post say about its batch. */
+    record Headers(String id, long offset, Position position) {
+
+        static Headers of(HttpServletRequest request) throws RefusedException {
+            String id = header(request, Protocol.STREAM_ID, ID, "1 to 64 letters, digits and hyphens");
+            long offset = Long.parseLong(header(request, Protocol.OFFSET, OFFSET, "a decimal number"));
+            String named = request.getHeader(Protocol.POSITION);
+            Position position = named == null
+                    ? Position.MIDDLE
+                    : switch (named) {
+                        case "first" -> Position.FIRST;
+                        case "last" -> Position.LAST;
+                        default ->
+                            throw invalid(Protocol.POSITION + " " + LogText.quoted(named) + ": expected first or last");
+                    };
+            long length = request.getContentLengthLong();
+            if (length > Protocol.MAX_BATCH_BYTES) {
+                throw tooLarge(length);
+            }
+            if (position != Position.MIDDLE && length > 0) {
+                throw invalid("the " + named + " batch has " + length + " bytes: expected none");
+            }
+            if (position == Position.FIRST && offset != 0) {
+                throw invalid("the first batch has the offset " + offset + ": expected 0");
+            }
+            return new Headers(id, offset, position);
+        }
+
+        private static String header(HttpServletRequest request, String name, Pattern form, String expected)
+                throws RefusedException {
+            String value = request.getHeader(name);
+            if (value == null || !form.matcher(value).matches()) {
+                throw invalid(name + " " + LogText.quoted(value) + ": expected " + expected);
+            }
+            return value;
+        }
+    }
+
+    BatchPost(
+            PeerEnvironment environment,
+            ClusterGuard guard,
+            AsyncContext exchange,
+            Headers headers,
+            BatchReceiver stream,
+            MemoryBudget.Charge charge) {
+        this.guard = guard;
+        this.exchange = exchange;
+        this.headers = headers;
+        this.stream = stream;
+        this.charge = charge;
+        this.pace = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
+    }
+
+    private static RefusedException invalid(String why) {
+        return new RefusedException(Refusal.INVALID_BATCH, why, why);
+    }
+
+    private static RefusedException tooLarge(long bytes) {
+        String why = "a batch of at least " + bytes + " bytes, above the limit of " + Protocol.MAX_BATCH_BYTES;
+        return new RefusedException(Refusal.POST_TOO_LARGE, why, why);
+    }
+
+    @Override
+    public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
+        pace.arrived(arrived.remaining());
+        long size = (long) body.size() + arrived.remaining();
+        if (size > Protocol.MAX_BATCH_BYTES) {
+            throw tooLarge(size);
+        }
+        charge.cover(size);
+        BufferUtil.writeTo(arrived, body);
+        return true;
+    }
+
+    @Override
+    public void end() {
+        // From here on the stream keeps at most this one batch.
+        charge.close();
+        stream.receive(
+                new Batch(headers.offset, headers.position, ByteBuffer.wrap(body.toByteArray())),
+                responder(guard, exchange));
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        charge.close();
+        if (cause instanceof RefusedException refused) {
+            guard.refuse(exchange, refused);
+        } else {
+            // No response, so that the sender repeats the batch.
+            Exchanges.abort(exchange);
+        }
+    }
+
+    /** Responds to the post of a batch. */
+    static BatchReceiver.Responder responder(ClusterGuard guard, AsyncContext exchange) {
+        return new BatchReceiver.Responder() {
+            @Override
+            public void respond(Batch.Response result) {
+                Acknowledgement ack = result.acknowledgement();
+                unlessOver(() -> {
+                    HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
+                    response.setHeader(
+                            Protocol.ACK, ack.delivered() + " " + ack.refused() + " " + ack.linkHeartbeats());
+                    response.setStatus(
+                            result.isConsumed() ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
+                    Exchanges.complete(exchange);
+                });
+            }
+
+            @Override
+            public void refuse(Refusal refusal, String why) {
+                unlessOver(() -> guard.refuse(exchange, new RefusedException(refusal, why)));
+            }
+        };
+    }
+
+    /** The stream must go on when a post that waited has been given up, as by a reset of HTTP/2. */
+    private static void unlessOver(Runnable respond) {
+        try {
+            respond.run();
+        } catch (IllegalStateException e) {
+            LOG.debug("Jetty has completed the request itself, because of its connection", e);
+        }
+    }
+}

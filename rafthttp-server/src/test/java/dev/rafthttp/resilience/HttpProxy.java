@@ -1,0 +1,159 @@
+package dev.rafthttp.resilience;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A reverse proxy on loopback, with the habits of real ones. It parses requests, and passes responses on as they come. */
+final class HttpProxy implements AutoCloseable {
+    private static final int MAX_BODY_BYTES = 1_000_000;
+    private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");
+
+    private final ServerSocket listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+    private final URI target;
+
+    /** How many streams of messages have passed to their proper end. */
+    final AtomicInteger endedStreams = new AtomicInteger();
+
+    volatile Chunked chunked;
+
+    /** A chunked request is cut when a chunk comes at this age. */
+    volatile Duration maxAge = Duration.ofDays(1);
+
+    /** What becomes of a chunked request. */
+    enum Chunked {
+        PASSED,
+        /** Waits for its end, which a stream does not have. */
+        BUFFERED,
+        REFUSED
+    }
+
+    HttpProxy(URI target, Chunked chunked) throws IOException {
+        this.target = target;
+        this.chunked = chunked;
+        threads.execute(this::accept);
+    }
+
+    URI url() {
+        return URI.create("http://127.0.0.1:" + listener.getLocalPort());
+    }
+
+    private void accept() {
+        try {
+            while (true) {
+                Socket client = listener.accept();
+                open.add(client);
+                threads.execute(() -> serve(client));
+            }
+        } catch (IOException | RejectedExecutionException closed) {
+            // The test is over.
+        }
+    }
+
+    private void serve(Socket client) {
+        try (client;
+                Socket server = new Socket(target.getHost(), target.getPort())) {
+            client.setTcpNoDelay(true);
+            server.setTcpNoDelay(true);
+            threads.execute(() -> passResponses(server, client));
+            InputStream in = new BufferedInputStream(client.getInputStream());
+            while (true) {
+                passRequest(in, server.getOutputStream(), client.getOutputStream());
+            }
+        } catch (IOException | RejectedExecutionException closed) {
+            open.remove(client);
+        }
+    }
+
+    private void passResponses(Socket server, Socket client) {
+        try (client) {
+            server.getInputStream().transferTo(client.getOutputStream());
+        } catch (IOException closed) {
+            open.remove(client);
+        }
+    }
+
+    private void passRequest(InputStream in, OutputStream server, OutputStream client) throws IOException {
+        String head = readThrough(in, "\r\n\r\n").replaceFirst("\r\n", "\r\nX-Forwarded-For: 127.0.0.1\r\n");
+        if (!head.contains("Transfer-Encoding: chunked")) {
+            Matcher length = LENGTH.matcher(head);
+            byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+            if (body.length > MAX_BODY_BYTES) {
+                write(client, "HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\n\r\n");
+            } else {
+                write(server, head);
+                server.write(body);
+            }
+        } else if (chunked == Chunked.PASSED) {
+            write(server, head);
+            passChunks(in, server);
+            endedStreams.addAndGet(head.contains("/echo ") ? 0 : 1);
+        } else {
+            write(
+                    client,
+                    chunked == Chunked.BUFFERED
+                            ? "HTTP/1.1 100 Continue\r\n\r\n"
+                            : "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n");
+            in.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+
+    private void passChunks(InputStream in, OutputStream server) throws IOException {
+        long start = System.nanoTime();
+        for (int size = -1; size != 0; ) {
+            // Jetty sends the line break after a chunk with the next one.
+            String line = readThrough(in, "\r\n");
+            if (System.nanoTime() - start > maxAge.toNanos()) {
+                throw new IOException("too old");
+            }
+            write(server, line);
+            if (!line.isBlank()) {
+                size = Integer.parseInt(line.strip(), 16);
+                server.write(in.readNBytes(size == 0 ? 2 : size));
+            }
+        }
+    }
+
+    private static String readThrough(InputStream in, String end) throws IOException {
+        StringBuilder text = new StringBuilder();
+        while (text.indexOf(end, text.length() - end.length()) < 0) {
+            int next = in.read();
+            if (next < 0) {
+                throw new EOFException();
+            }
+            text.append((char) next);
+        }
+        return text.toString();
+    }
+
+    private static void write(OutputStream out, String text) throws IOException {
+        out.write(text.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+        threads.shutdown();
+        for (Socket socket : open) {
+            socket.close();
+        }
+    }
+}

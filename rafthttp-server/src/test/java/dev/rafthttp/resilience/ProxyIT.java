@@ -1,0 +1,43 @@
+package dev.rafthttp.resilience;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** Proxies whose habits show only after a timeout. */
+class ProxyIT extends ProxyFixture {
+    ProxyIT() throws IOException {
+        super(builder -> builder.dialTimeout(Duration.ofSeconds(3))
+                .unreachableTimeout(Duration.ofSeconds(5))
+                .proxiedStreamAge(Duration.ofSeconds(1)));
+    }
+
+    @Test
+    void shouldChangeToBatchesAndBackWithoutALossWhenAProxyBuffersForAWhile() {
+        connect(HttpProxy.Chunked.BUFFERED);
+        send(4 << 20);
+        sendUntil(() -> areAttached(true) && !warnings().isEmpty());
+        assertNothingLost();
+
+        proxy.chunked = HttpProxy.Chunked.PASSED;
+        sendUntil(() -> areAttached(false));
+        send(4 << 20);
+
+        assertNothingLost();
+        assertThat(warnings()).singleElement().asString().contains("go in batches", "proxy_request_buffering off");
+    }
+
+    @Test
+    void shouldLoseNothingWhenAProxyEndsRequestsAtAFixedAge() {
+        proxy.maxAge = Duration.ofSeconds(4);
+        connect(HttpProxy.Chunked.PASSED);
+
+        // Six on each lane last longer than one may.
+        sendUntil(() -> proxy.endedStreams.get() >= 12);
+
+        assertNothingLost();
+        assertThat(warnings()).isEmpty();
+    }
+}

@@ -1,0 +1,28 @@
+package dev.rafthttp.resilience;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** A proxy that takes no chunked request, and no body above 1 MB. */
+class ProxyTest extends ProxyFixture {
+    ProxyTest() throws IOException {
+        super(builder -> builder.dialTimeout(LIMIT).streamTimeout(LIMIT).unreachableTimeout(LIMIT));
+    }
+
+    @Test
+    void shouldDeliverAllInOrderAndWarnOnceWhenOnlyFinitePostsPass() {
+        connect(HttpProxy.Chunked.REFUSED);
+
+        for (int i = 0; i < 100; i++) {
+            send(i == 50 ? 4 << 20 : 100);
+        }
+
+        assertNothingLost();
+        assertThat(areAttached(true)).isTrue();
+        await().untilAsserted(
+                        () -> assertThat(warnings()).singleElement().asString().contains("go in batches"));
+    }
+}
