@@ -54,7 +54,9 @@ final class ConformanceCommand implements Callable<Integer> {
             description = "only the cases whose ID begins like this; may be repeated (default: all)")
     private List<String> wanted = List.of();
 
-    @Option(names = "--list", description = "only print the cases: what is sent, and what must happen")
+    @Option(
+            names = "--list",
+            description = "only print the cases: what is sent, what must happen, and which section says so")
     private boolean list;
 
     @Option(
@@ -89,7 +91,9 @@ final class ConformanceCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<Case> cases = cases();
         if (list) {
-            cases.forEach(each -> out.printf("%-32s %s%n%-32s -> %s%n", each.id(), each.sent(), "", each.expected()));
+            cases.forEach(each -> out.printf(
+                    "%-32s %s%n%-32s -> %s (section %s)%n",
+                    each.id(), each.sent(), "", each.expected(), each.section().heading()));
             return ExitCode.OK;
         }
         if (patience < 1 || patience > 1_000) {
@@ -138,6 +142,7 @@ final class ConformanceCommand implements Callable<Integer> {
         out.printf("%-8s %-32s %s%n", result.outcome(), result.id(), result.happened());
         if (!result.outcome().isGood()) {
             out.printf("%41s sent: %s%n%41s expected: %s%n", "", result.sent(), "", result.expected());
+            out.printf("%41s section: %s%n", "", result.section());
         }
     }
 

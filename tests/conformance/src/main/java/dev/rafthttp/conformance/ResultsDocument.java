@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -49,16 +50,22 @@ final class ResultsDocument {
         }
         text.append("\n### What happened instead\n");
         text.append("Only the cases that an implementation did not pass.\n\n");
-        text.append("| case | sent | must happen | happened instead |\n|---|---|---|---|\n");
+        text.append("| case | section | sent | must happen | happened instead |\n|---|---|---|---|---|\n");
         for (List<Result> results : byCase(reports).values()) {
             Result first = results.get(0);
             String happened = happened(reports, first.id());
             if (!happened.isEmpty()) {
-                text.append(
-                        "| `%s` | %s | %s | %s |%n".formatted(first.id(), first.sent(), first.expected(), happened));
+                text.append("| `%s` | %s | %s | %s | %s |%n"
+                        .formatted(first.id(), link(first.section()), first.sent(), first.expected(), happened));
             }
         }
         return text.append('\n').toString();
+    }
+
+    /** The number of a section, as a link to it. */
+    static String link(String heading) {
+        String anchor = heading.toLowerCase(Locale.ROOT).replaceAll("[.']", "").replace(' ', '-');
+        return "[" + heading.substring(0, heading.indexOf('.')) + "](reference/protocol.md#" + anchor + ")";
     }
 
     private static Map<String, List<Result>> byCase(List<Report> reports) {

@@ -2,6 +2,7 @@ package dev.rafthttp.conformance;
 
 import dev.rafthttp.conformance.cases.BrokenRuleException;
 import dev.rafthttp.conformance.cases.Case;
+import dev.rafthttp.conformance.cases.NotOfferedException;
 import dev.rafthttp.conformance.member.Subject;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,6 +58,8 @@ final class Suite {
     private Result check(Case tried) throws InterruptedException {
         try {
             return Result.of(tried, Outcome.PASSED, tried.script().run(subject));
+        } catch (NotOfferedException e) {
+            return Result.of(tried, Outcome.SKIPPED, "the implementation " + e.getMessage());
         } catch (BrokenRuleException e) {
             return Result.of(tried, Outcome.FAILED, brief(String.valueOf(e.getMessage())));
         } catch (IOException e) {

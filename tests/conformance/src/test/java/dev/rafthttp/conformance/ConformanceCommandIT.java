@@ -31,7 +31,10 @@ class ConformanceCommandIT {
         assertThat(command.status()).as(command.output()).isEqualTo(1);
         assertThat(command.output())
                 .contains("FAILED   self.version", "ENDED    self.members", "the process ended: asked for members")
-                .contains("FAILED   post.other-cluster", "expected: 412 `cluster ID mismatch`");
+                .contains(
+                        "FAILED   post.other-cluster",
+                        "expected: 412 `cluster ID mismatch`",
+                        "section: 7. Checks and refusals");
         assertThat(Report.read(file).results()).extracting(Result::outcome).contains(Outcome.FAILED, Outcome.ENDED);
     }
 

@@ -29,5 +29,6 @@ class SidecarConformanceIT {
 
         assertThat(command.status()).as(command.output()).isZero();
         assertThat(command.output()).contains("PASSED   capture.3.7-msgappv2-random", "PASSED   removed.post");
+        assertThat(command.output()).doesNotContain("does not offer");
     }
 }

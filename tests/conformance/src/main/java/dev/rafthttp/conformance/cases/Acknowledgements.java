@@ -4,10 +4,10 @@ import dev.rafthttp.conformance.member.NodeRaft;
 import dev.rafthttp.conformance.member.PushedFeed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 
@@ -15,21 +15,23 @@ import java.util.List;
 final class Acknowledgements {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
 
-    /** After this time without an acknowledgement, the sender takes the receiver for dead. */
-    private static final Duration DEAD = Duration.ofMillis(1_500);
+    /** After this time without an acknowledgement, the sender reports the receiver as unreachable. */
+    static final Duration DEAD = Duration.ofMillis(1_500);
 
     private static final int SOME = 100;
 
     /** More than a receiver keeps for a Raft that does not take them. */
-    private static final int MANY = 20_000;
+    static final int MANY = 20_000;
 
     private Acknowledgements() {}
 
     static List<Case> all() {
-        String alive = "Acknowledgements come at least every 500 ms. 1.5 s without one mean that the receiver is dead.";
+        String alive =
+                "Acknowledgements come at least every 500 ms. 1.5 s without one mean that the receiver is unreachable.";
         return List.of(
                 Case.of(
                         "ack.idle",
+                        Section.ACKNOWLEDGEMENTS,
                         alive,
                         "an open stream, and only link heartbeats for 3 s",
                         "never 1.5 s without an acknowledgement, each of 0 messages",
@@ -37,6 +39,7 @@ final class Acknowledgements {
                         Need.PUSH),
                 Case.of(
                         "ack.heartbeat",
+                        Section.ACKNOWLEDGEMENTS,
                         "Each link heartbeat is acknowledged, which measures the way there and back.",
                         "20 link heartbeats, each after the acknowledgement of the one before",
                         "20 acknowledgements in less than 5 s, each of 0 messages",
@@ -44,6 +47,7 @@ final class Acknowledgements {
                         Need.PUSH),
                 Case.of(
                         "ack.count",
+                        Section.ACKNOWLEDGEMENTS,
                         "An acknowledgement is the number of messages that have been delivered.",
                         "100 messages, and link heartbeats between them",
                         "an acknowledgement of 100",
@@ -51,13 +55,23 @@ final class Acknowledgements {
                         Need.PUSH),
                 Case.of(
                         "ack.refused",
+                        Section.ACKNOWLEDGEMENTS,
                         "A message that is not given to Raft is not acknowledged.",
                         "a message, one to another member, and a third",
                         "an acknowledgement of 2",
                         Acknowledgements::refused,
                         Need.PUSH),
                 Case.of(
+                        "ack.end",
+                        Section.PUSH_DIALECT,
+                        "A writer ends a stream without a loss by ending its body.",
+                        "100 messages, and the last chunk",
+                        "the response ends with an acknowledgement of 100",
+                        Acknowledgements::ended,
+                        Need.PUSH),
+                Case.of(
                         "ack.backpressure",
+                        Section.ACKNOWLEDGEMENTS,
                         alive,
                         "20,000 messages, while Raft takes none for 3 s",
                         "never 1.5 s without an acknowledgement, and in the end one of 20,000",
@@ -115,8 +129,7 @@ final class Acknowledgements {
         }
     }
 
-    private static void expectCount(Subject subject, PushedFeed feed, long count)
-            throws IOException, BrokenRuleException {
+    static void expectCount(Subject subject, PushedFeed feed, long count) throws IOException, BrokenRuleException {
         long last = next(subject, feed);
         for (long start = System.nanoTime(); last != count; last = next(subject, feed)) {
             if (last > count
@@ -140,15 +153,28 @@ final class Acknowledgements {
     private static String refused(Subject subject) throws IOException, BrokenRuleException {
         try (PushedFeed feed = open(subject)) {
             feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
-            feed.write(Frames.message(RaftMessage.of(
-                            dev.rafthttp.conformance.wire.MessageType.MsgHeartbeat,
-                            subject.ids().peer(),
-                            subject.ids().other())
-                    .bytes()));
+            feed.write(Checks.misaddressed(subject));
             feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
             expectCount(subject, feed, 2);
             expectAlive(subject, feed, 2);
             return "it came, and none of 3";
+        }
+    }
+
+    private static String ended(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+        try (PushedFeed feed = open(subject)) {
+            long mark = 0;
+            for (int i = 0; i < SOME; i++) {
+                mark = subject.nextMark();
+                feed.write(Checks.marked(subject, MESSAGE, mark));
+            }
+            byte[] rest = feed.end(subject.limit(DEAD));
+            long last = rest.length < Long.BYTES ? 0 : ByteBuffer.wrap(rest).getLong(rest.length - Long.BYTES);
+            if (last != SOME) {
+                throw new BrokenRuleException("the last acknowledgement was of " + last);
+            }
+            subject.takenBefore(mark);
+            return "it did";
         }
     }
 

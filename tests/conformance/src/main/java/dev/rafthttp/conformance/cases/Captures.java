@@ -27,6 +27,7 @@ final class Captures {
             for (String name : STREAMS) {
                 all.add(Case.of(
                         "capture." + version.label() + "-" + name,
+                        name.startsWith("msgappv2") ? Section.MSGAPP_FRAMES : Section.MESSAGE_FRAMES,
                         "What etcd writes is delivered with exactly its values.",
                         "`" + name + "`, as etcd " + version.release() + " wrote it",
                         "Raft gets what etcd was given, without the types that Raft only sends to itself",

@@ -10,13 +10,15 @@ import java.util.Optional;
  * One rule of the protocol, tried once.
  *
  * @param id {@code group.case}; it never changes
+ * @param section of the specification, which has the rule
  * @param rule of the protocol, in a sentence
  * @param sent what the suite does
  * @param expected what must happen
  * @param script does it
  * @param needs what the implementation must have; otherwise the case is not run
  */
-public record Case(String id, String rule, String sent, String expected, Script script, List<Need> needs) {
+public record Case(
+        String id, Section section, String rule, String sent, String expected, Script script, List<Need> needs) {
     /** Does what a case is about, and checks what happens. */
     @FunctionalInterface
     public interface Script {
@@ -25,13 +27,15 @@ public record Case(String id, String rule, String sent, String expected, Script 
          *
          * @return what happened, in a few words
          * @throws BrokenRuleException if it is not what must happen
+         * @throws NotOfferedException if the case is about an optional part that the implementation lacks
          * @throws IOException if the implementation closes a connection that it must not, or does not respond
          */
-        String run(Subject subject) throws BrokenRuleException, IOException, InterruptedException;
+        String run(Subject subject) throws BrokenRuleException, NotOfferedException, IOException, InterruptedException;
     }
 
-    static Case of(String id, String rule, String sent, String expected, Script script, Need... needs) {
-        return new Case(id, rule, sent, expected, script, Arrays.asList(needs));
+    static Case of(
+            String id, Section section, String rule, String sent, String expected, Script script, Need... needs) {
+        return new Case(id, section, rule, sent, expected, script, Arrays.asList(needs));
     }
 
     /** The part of the ID that several cases share. */

@@ -17,6 +17,9 @@ public final class Cases {
                         Posts.all(),
                         Snapshots.all(),
                         Acknowledgements.all(),
+                        Extensions.all(),
+                        Batches.all(),
+                        Echoes.all(),
                         Captures.all(),
                         Sending.all(),
                         // Last, because a removal cannot be undone.

@@ -5,6 +5,7 @@ import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Frames;
+import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
@@ -51,6 +52,22 @@ final class Checks {
         return kind == StreamKind.MSGAPP
                 ? Frames.msgApp(subject.app(mark).bytes())
                 : Frames.message(subject.heartbeat(mark).bytes());
+    }
+
+    /** A frame of the message stream whose message is to another member, and must be refused. */
+    static byte[] misaddressed(Subject subject) {
+        return Frames.message(RaftMessage.of(
+                        MessageType.MsgHeartbeat,
+                        subject.ids().peer(),
+                        subject.ids().other())
+                .bytes());
+    }
+
+    /** Skips the case if the implementation does not know the path of an optional part. */
+    static void requireOffered(Response response, String part) throws NotOfferedException {
+        if (response.status() == 404 && response.text().equals("invalid path")) {
+            throw new NotOfferedException(part);
+        }
     }
 
     /** Sends frames that Raft must not get, and expects that the stream goes on. */

@@ -28,42 +28,49 @@ final class MessageFrames {
         List<Case> all = new ArrayList<>(List.of(
                 Case.of(
                         "message.heartbeat",
+                        Section.MESSAGE_FRAMES,
                         "A MsgHeartbeat from 0 to 0 is a link heartbeat, which never reaches Raft.",
                         "a link heartbeat",
                         STAYS,
                         Checks.goesOn(MESSAGE, ignored -> MESSAGE.linkHeartbeat())),
                 Case.of(
                         "message.empty",
+                        Section.MESSAGES,
                         "A message of zero bytes is no message.",
                         "a frame of length 0",
                         STAYS,
                         Checks.goesOn(MESSAGE, ignored -> Frames.u64(0))),
                 Case.of(
                         "message.cut",
+                        Section.LIMITS,
                         "A frame that is not complete is not delivered.",
                         "a message, cut at its interesting offsets, and the end of the stream",
                         "Raft gets nothing, and the next streams work",
                         MessageFrames::cut),
                 Case.of(
                         "message.corrupt",
+                        Section.LIMITS,
                         CORRUPT,
                         "a frame that is no protobuf",
                         "the stream is closed",
                         Checks.ends(MESSAGE, ignored -> Frames.message(new byte[] {-1, -1, -1}))),
                 Case.of(
                         "message.length",
+                        Section.LIMITS,
                         LENGTHS,
                         "a frame of 2^63 bytes",
                         "the stream is closed",
                         Checks.ends(MESSAGE, ignored -> Frames.u64(1L << 63))),
                 Case.of(
                         "message.length-limit",
+                        Section.LIMITS,
                         LENGTHS,
                         "a frame of 512 MiB and one byte",
                         "the stream is closed",
                         Checks.ends(MESSAGE, ignored -> Frames.u64((512L << 20) + 1))),
                 Case.of(
                         "message.unknown-fields",
+                        Section.LIMITS,
                         "What decoding may cost is limited.",
                         "a MsgHeartbeat of 8 MiB of unknown fields",
                         "a message on the other stream arrives, whether this one is closed or not",
@@ -74,6 +81,7 @@ final class MessageFrames {
                                         .bytes()))),
                 Case.of(
                         "message.other-from",
+                        Section.MESSAGES,
                         RULES,
                         "a MsgHeartbeat from another member than the stream's",
                         STAYS,
@@ -86,6 +94,7 @@ final class MessageFrames {
                         Need.MESSAGES),
                 Case.of(
                         "message.other-to",
+                        Section.MESSAGES,
                         RULES,
                         "a MsgHeartbeat to another member",
                         STAYS,
@@ -97,6 +106,7 @@ final class MessageFrames {
                                         subject.ids().other()))),
                 Case.of(
                         "message.forwarded",
+                        Section.MESSAGES,
                         "Raft forwards some messages without changing their `from`.",
                         "a MsgReadIndex from a third member",
                         "Raft gets it",
@@ -109,6 +119,7 @@ final class MessageFrames {
                                         .entry(RaftMessage.entryOf(0, 0, new byte[8])))),
                 Case.of(
                         "message.short-context",
+                        Section.MESSAGES,
                         "Contexts are opaque.",
                         "a MsgHeartbeatResp with a context of one byte",
                         "Raft gets it, and the process lives",
@@ -122,6 +133,7 @@ final class MessageFrames {
                                         .context(new byte[] {1}))),
                 Case.of(
                         "message.far-commit",
+                        Section.MESSAGES,
                         "The transport decides nothing about Raft.",
                         "a MsgHeartbeat whose commit is far beyond the log",
                         "Raft gets it, and the process lives",
@@ -144,6 +156,7 @@ final class MessageFrames {
         return type.isLocal()
                 ? Case.of(
                         id,
+                        Section.MESSAGES,
                         "Some types are only for the member itself.",
                         "a " + type,
                         STAYS,
@@ -152,6 +165,7 @@ final class MessageFrames {
                                 subject -> Frames.message(message(subject, type).bytes())))
                 : Case.of(
                         id,
+                        Section.MESSAGES,
                         "All other types cross on the message stream.",
                         "a " + type,
                         "Raft gets it",

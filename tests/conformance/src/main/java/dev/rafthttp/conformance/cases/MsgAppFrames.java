@@ -36,12 +36,14 @@ final class MsgAppFrames {
         return List.of(
                 Case.of(
                         "msgapp.heartbeat",
+                        Section.MSGAPP_FRAMES,
                         "A link heartbeat never reaches Raft.",
                         "a byte 0",
                         "Raft does not get it, and the stream goes on",
                         Checks.goesOn(MSGAPP, ignored -> new byte[] {0})),
                 Case.of(
                         "msgapp.entries",
+                        Section.MSGAPP_FRAMES,
                         "An AppEntries frame continues the term and index of the frame before.",
                         "a MsgApp with two entries, and an AppEntries frame with two more",
                         "Raft gets two messages, the second with the term and the index after the first",
@@ -49,6 +51,7 @@ final class MsgAppFrames {
                         Need.MESSAGES),
                 Case.of(
                         "msgapp.new-stream",
+                        Section.MSGAPP_FRAMES,
                         "The state of a stream begins at term 0 and index 0.",
                         "an AppEntries frame as the first of a stream",
                         "Raft gets a MsgApp of term 0 and index 0",
@@ -56,6 +59,7 @@ final class MsgAppFrames {
                         Need.MESSAGES),
                 Case.of(
                         "msgapp.large",
+                        Section.LIMITS,
                         "A message may have 512 MiB.",
                         "a MsgApp with an entry of 4 MiB",
                         "Raft gets it",
@@ -65,6 +69,7 @@ final class MsgAppFrames {
                                         .entry(RaftMessage.entryOf(1, 1, new byte[4 << 20])))),
                 Case.of(
                         "msgapp.unknown-field",
+                        Section.MESSAGES,
                         "Unknown fields are no error, and stay with their message.",
                         "a MsgApp with a field 100",
                         "Raft gets it",
@@ -74,12 +79,14 @@ final class MsgAppFrames {
                                         .raw(new Proto().varint(100, 7).toBytes()))),
                 Case.of(
                         "msgapp.gap",
+                        Section.MESSAGES,
                         "The transport decides nothing about Raft.",
                         "a MsgApp whose entries have indexes 9 and 5, after an entry that the member has",
                         "Raft gets it, and the process lives",
                         Checks.delivers(MSGAPP, MsgAppFrames::unordered)),
                 Case.of(
                         "msgapp.cut",
+                        Section.LIMITS,
                         "A frame that is not complete is not delivered.",
                         "a MsgApp and an AppEntries frame, each cut at its interesting offsets, and the end of the"
                                 + " stream",
@@ -87,54 +94,63 @@ final class MsgAppFrames {
                         MsgAppFrames::cut),
                 Case.of(
                         "msgapp.unknown-frame",
+                        Section.LIMITS,
                         CORRUPT,
                         "a frame of type 3",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.join(new byte[] {3}, Frames.u64(0)))),
                 Case.of(
                         "msgapp.corrupt",
+                        Section.LIMITS,
                         CORRUPT,
                         "a MsgApp frame whose message is no protobuf",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.msgApp(new byte[] {-1, -1, -1}))),
                 Case.of(
                         "msgapp.corrupt-entry",
+                        Section.LIMITS,
                         CORRUPT,
                         "an AppEntries frame whose entry is no protobuf",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.appEntries(List.of(new byte[] {-1, -1, -1}), 0))),
                 Case.of(
                         "msgapp.length",
+                        Section.LIMITS,
                         LENGTHS,
                         "a MsgApp frame of 2^63 bytes",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(FAR)))),
                 Case.of(
                         "msgapp.length-limit",
+                        Section.LIMITS,
                         LENGTHS,
                         "a MsgApp frame of 512 MiB and one byte",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(LIMIT + 1)))),
                 Case.of(
                         "msgapp.entry-length",
+                        Section.LIMITS,
                         LENGTHS,
                         "an entry of 2^63 bytes",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.join(Frames.appEntriesHeader(1), Frames.u64(FAR)))),
                 Case.of(
                         "msgapp.count",
+                        Section.LIMITS,
                         LENGTHS,
                         "an AppEntries frame of 2^60 entries",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.appEntriesHeader(1L << 60))),
                 Case.of(
                         "msgapp.count-negative",
+                        Section.LIMITS,
                         LENGTHS,
                         "an AppEntries frame of 2^64 - 1 entries",
                         "the stream is closed",
                         Checks.ends(MSGAPP, ignored -> Frames.appEntriesHeader(-1))),
                 Case.of(
                         "msgapp.empty-entries",
+                        Section.LIMITS,
                         "What decoding may cost is limited.",
                         "an AppEntries frame of 4,000,000 empty entries",
                         "a message on the other stream arrives, whether this one is closed or not",
@@ -144,6 +160,7 @@ final class MsgAppFrames {
                                         Frames.appEntriesHeader(4_000_000), new byte[Long.BYTES * 4_000_001]))),
                 Case.of(
                         "msgapp.unknown-fields",
+                        Section.LIMITS,
                         "What decoding may cost is limited.",
                         "a MsgApp of 8 MiB of unknown fields",
                         "a message on the other stream arrives, whether this one is closed or not",
@@ -154,6 +171,7 @@ final class MsgAppFrames {
                                         .bytes()))),
                 Case.of(
                         "msgapp.other-type",
+                        Section.MESSAGES,
                         RULES,
                         "a MsgHeartbeat on the msgapp stream",
                         "Raft does not get it, and the stream goes on",
@@ -163,6 +181,7 @@ final class MsgAppFrames {
                                         subject.heartbeat(subject.nextMark()).bytes()))),
                 Case.of(
                         "msgapp.other-from",
+                        Section.MESSAGES,
                         RULES,
                         "a MsgApp from another member than the stream's",
                         "Raft does not get it, and the stream goes on",
@@ -175,6 +194,7 @@ final class MsgAppFrames {
                         Need.MESSAGES),
                 Case.of(
                         "msgapp.other-to",
+                        Section.MESSAGES,
                         RULES,
                         "a MsgApp to another member",
                         "Raft does not get it, and the stream goes on",
@@ -195,11 +215,11 @@ final class MsgAppFrames {
                 .bytes());
     }
 
-    private static byte[] entry(long index) {
+    static byte[] entry(long index) {
         return RaftMessage.entryOf(7, index, DATA);
     }
 
-    private static RaftMessage expected(Subject subject, long term, long index, long commit) {
+    static RaftMessage expected(Subject subject, long term, long index, long commit) {
         return RaftMessage.of(
                         MessageType.MsgApp, subject.ids().peer(), subject.ids().member())
                 .term(term)
@@ -228,7 +248,7 @@ final class MsgAppFrames {
         }
     }
 
-    private static void expectTaken(Subject subject, RaftMessage message)
+    static void expectTaken(Subject subject, RaftMessage message)
             throws IOException, BrokenRuleException, InterruptedException {
         String sent = Taken.message(message.bytes()).value();
         String taken = subject.nextTaken().value();

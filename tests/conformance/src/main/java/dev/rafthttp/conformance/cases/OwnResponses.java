@@ -27,12 +27,14 @@ final class OwnResponses {
         return List.of(
                 Case.of(
                         "self.probing",
+                        Section.PROBES,
                         "Members probe each other, and compare their clocks.",
                         "`GET /raft/probing`",
                         "200 with `OK` and the time, in RFC 3339",
                         json("/raft/probing", (document, subject) -> isProbing(document))),
                 Case.of(
                         "self.version",
+                        Section.PROBES,
                         "etcd's leader asks every member for its version.",
                         "`GET /version`",
                         "200 with `etcdserver` and `etcdcluster`",
@@ -43,6 +45,7 @@ final class OwnResponses {
                         Need.MEMBER),
                 Case.of(
                         "self.members",
+                        Section.PROBES,
                         "A member that joins asks who the others are.",
                         "`GET /members`",
                         "200 with this member's decimal `id` and its `peerURLs`",
@@ -50,6 +53,7 @@ final class OwnResponses {
                         Need.MEMBER),
                 Case.of(
                         "self.downgrade",
+                        Section.PROBES,
                         "Since etcd 3.5, a member asks whether the cluster is being downgraded.",
                         "`GET /downgrade/enabled`",
                         "200 `false`",
@@ -62,6 +66,7 @@ final class OwnResponses {
                         Need.NO_MAJORITY),
                 Case.of(
                         "self.unknown-path",
+                        Section.PROBES,
                         "All other paths are not found.",
                         "`GET /nothing`",
                         "404",

@@ -21,30 +21,35 @@ final class Posts {
         return List.of(
                 Case.of(
                         "post.message",
+                        Section.POSTS,
                         "204 says that Raft has taken the message.",
                         "a MsgHeartbeat",
                         "204, and Raft gets it",
                         Posts::taken),
                 Case.of(
                         "post.chunked",
+                        Section.POSTS,
                         "A body may be chunked.",
                         "a MsgHeartbeat in a chunked body",
                         "204, and Raft gets it",
                         Posts::takenChunked),
                 Case.of(
                         "post.empty",
+                        Section.POSTS,
                         "A message of zero bytes is no message.",
                         "an empty body",
                         "400",
                         refused(ignored -> Checks.NOTHING, 400)),
                 Case.of(
                         "post.corrupt",
+                        Section.POSTS,
                         "A body that is no message is refused.",
                         "bytes that are no protobuf",
                         "400",
                         refused(ignored -> new byte[] {-1, -1, -1}, 400)),
                 Case.of(
                         "post.encoded",
+                        Section.CHECKS,
                         "Bodies are never encoded.",
                         "a message with `Content-Encoding: gzip`",
                         "415",
@@ -55,6 +60,7 @@ final class Posts {
                                 "")),
                 Case.of(
                         "post.too-long",
+                        Section.POSTS,
                         "A post has 64 MiB at most.",
                         "`Content-Length: 99999999999`",
                         "413 at once",
@@ -64,6 +70,7 @@ final class Posts {
                                 "")),
                 Case.of(
                         "post.two-lengths",
+                        Section.HEADERS,
                         "Headers that can be read in two ways are refused.",
                         "`Content-Length: 1` and `Content-Length: 2`",
                         "400",
@@ -74,12 +81,14 @@ final class Posts {
                                 "")),
                 Case.of(
                         "post.cut",
+                        Section.POSTS,
                         "A body that is not complete is not delivered.",
                         "half a message, and the end of the connection",
                         "Raft does not get it",
                         Posts::cut),
                 Case.of(
                         "post.other-to",
+                        Section.POSTS,
                         RULES,
                         "a MsgHeartbeat to another member",
                         "412 `to field mismatch`",
@@ -93,6 +102,7 @@ final class Posts {
                                 "to field mismatch")),
                 Case.of(
                         "post.other-from",
+                        Section.POSTS,
                         RULES,
                         "a MsgHeartbeat from another member than the headers say",
                         "404 `invalid from`",
@@ -106,6 +116,7 @@ final class Posts {
                                 "invalid from")),
                 Case.of(
                         "post.local-type",
+                        Section.POSTS,
                         RULES,
                         "a MsgHup",
                         "400",
@@ -118,6 +129,7 @@ final class Posts {
                                 400)),
                 Case.of(
                         "post.link-heartbeat",
+                        Section.POSTS,
                         "A MsgHeartbeat from 0 to 0 belongs on the message stream and nowhere else.",
                         "a MsgHeartbeat from 0 to 0",
                         "a status from 400 to 499",

@@ -21,6 +21,7 @@ final class Removal {
         return List.of(
                 Case.of(
                         "removed.stream",
+                        Section.CHECKS,
                         RULE,
                         "a request for a stream from a removed member",
                         "410",
@@ -28,6 +29,7 @@ final class Removal {
                         Need.REMOVAL),
                 Case.of(
                         "removed.post",
+                        Section.CHECKS,
                         RULE,
                         "a MsgHeartbeat by `POST /raft` from a removed member",
                         "403 `cannot process message from removed member`",

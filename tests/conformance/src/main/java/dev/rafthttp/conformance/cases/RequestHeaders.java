@@ -101,7 +101,7 @@ final class RequestHeaders {
             List<Need> needs) {
         Case.Script script =
                 Checks.responds(subject -> spoilt.apply(good.apply(subject)), ignored -> Checks.NOTHING, 412, words);
-        return new Case(id, rule, sent, "412 `" + words + "`", script, needs);
+        return new Case(id, Section.CHECKS, rule, sent, "412 `" + words + "`", script, needs);
     }
 
     private static List<Case> ofStreams() {
@@ -109,6 +109,7 @@ final class RequestHeaders {
         return List.of(
                 Case.of(
                         "stream.unknown-sender",
+                        Section.CHECKS,
                         sender,
                         "a request for a stream from a member that is not known",
                         "404 `error sender not found`",
@@ -119,6 +120,7 @@ final class RequestHeaders {
                                 "error sender not found")),
                 Case.of(
                         "stream.invalid-sender",
+                        Section.CHECKS,
                         sender,
                         "a request for a stream from `xyz`, which is no ID",
                         "404 `invalid from`",
@@ -126,6 +128,7 @@ final class RequestHeaders {
                                 subject -> from(subject, "xyz"), ignored -> Checks.NOTHING, 404, "invalid from")),
                 Case.of(
                         "stream.other-addressee",
+                        Section.CHECKS,
                         "`X-Raft-To` is the member that is asked.",
                         "a request for a stream with the ID of another member in `X-Raft-To`",
                         "412 `to field mismatch`",
@@ -139,6 +142,7 @@ final class RequestHeaders {
                                 "to field mismatch")),
                 Case.of(
                         "stream.unknown-kind",
+                        Section.CHECKS,
                         "There are two streams, msgapp and message.",
                         "`GET /raft/stream/other/{from}`",
                         "404 `invalid path`",
@@ -152,6 +156,7 @@ final class RequestHeaders {
                                 "invalid path")),
                 Case.of(
                         "stream.other-dialect",
+                        Section.CHECKS,
                         "A member with peers of the push dialect gives no stream to a `GET`, "
                                 + "so that nobody fetches the messages to another.",
                         "`GET /raft/stream/message/{from}`",
@@ -164,6 +169,7 @@ final class RequestHeaders {
                         Need.PUSH),
                 Case.of(
                         "stream.encoded",
+                        Section.CHECKS,
                         "Bodies are never encoded.",
                         "`POST /raft/stream/message` with `Content-Encoding: gzip`",
                         "415",
@@ -198,6 +204,7 @@ final class RequestHeaders {
         };
         return new Case(
                 id,
+                Section.CHECKS,
                 "Each path has its methods, which the response names in `Allow`.",
                 "`" + method + " " + path + "`",
                 "405 with `Allow`",

@@ -28,6 +28,7 @@ final class Sending {
         return List.of(
                 Case.of(
                         "send.headers",
+                        Section.HEADERS,
                         "Each request says who sends it to whom. A malformed version ends the etcd that reads it.",
                         "nothing: the suite waits for the implementation to ask for a stream",
                         "`X-Server-From`, `X-Raft-To`, `X-Etcd-Cluster-ID`, `X-PeerURLs` and well-formed versions",
@@ -36,6 +37,7 @@ final class Sending {
                         Need.MEMBER),
                 Case.of(
                         "send.answered-malformed",
+                        Section.ETCD_DIALECT,
                         "A malformed version in a response is an error of that stream alone.",
                         "a response with `X-Server-Version: x` to the implementation's request for a stream",
                         "the process lives, and asks again",
@@ -43,6 +45,7 @@ final class Sending {
                         Need.ETCD),
                 Case.of(
                         "send.msgapp",
+                        Section.MSGAPP_FRAMES,
                         "What is read is exactly what was sent, also where an AppEntries frame cannot carry it.",
                         "three MsgApps from the node: one that follows, one with a context, one of another term",
                         "the peer reads exactly these",

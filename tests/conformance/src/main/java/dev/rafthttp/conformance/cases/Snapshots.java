@@ -28,18 +28,21 @@ final class Snapshots {
         return List.of(
                 Case.of(
                         "snapshot.data",
+                        Section.SNAPSHOTS,
                         "204 says that snapshot data is stored, and that Raft has taken the message.",
                         "a MsgSnap and snapshot data of 100,000 bytes",
                         "204, and Raft gets the MsgSnap",
                         subject -> taken(subject, SNAPSHOT_DATA)),
                 Case.of(
                         "snapshot.empty-data",
+                        Section.SNAPSHOTS,
                         "Snapshot data goes to the end of the body.",
                         "a MsgSnap and snapshot data of 0 bytes",
                         "204, and Raft gets the MsgSnap",
                         subject -> taken(subject, Checks.NOTHING)),
                 Case.of(
                         "snapshot.cut",
+                        Section.SNAPSHOTS,
                         "A chunked body without its last chunk is not complete.",
                         "a MsgSnap and snapshot data without the last chunk, and the end of the connection",
                         "Raft does not get it",
@@ -64,6 +67,7 @@ final class Snapshots {
                                 subject.heartbeat(subject.nextMark()).bytes())),
                 Case.of(
                         "snapshot.other-to",
+                        Section.SNAPSHOTS,
                         rules,
                         "a MsgSnap to another member",
                         "412 `to field mismatch`",
@@ -82,6 +86,7 @@ final class Snapshots {
     private static Case refused(String id, String rule, String sent, Opening opening) {
         return Case.of(
                 id,
+                Section.SNAPSHOTS,
                 rule,
                 sent,
                 "400",

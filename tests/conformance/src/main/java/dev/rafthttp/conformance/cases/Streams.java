@@ -30,6 +30,7 @@ final class Streams {
         return List.of(
                 Case.of(
                         "stream.accepted",
+                        Section.ETCD_DIALECT,
                         "The response's headers are sent at once, and say who responds.",
                         "`GET /raft/stream/msgapp/{from}`",
                         "200 with `X-Server-Version` and `X-Etcd-Cluster-ID`",
@@ -37,6 +38,7 @@ final class Streams {
                         Need.ETCD),
                 Case.of(
                         "stream.heartbeat-msgapp",
+                        Section.TIMEOUTS,
                         alive,
                         "a request for the msgapp stream, and then nothing",
                         "a byte 0 within 5 s",
@@ -44,6 +46,7 @@ final class Streams {
                         Need.ETCD),
                 Case.of(
                         "stream.heartbeat-message",
+                        Section.TIMEOUTS,
                         alive,
                         "a request for the message stream, and then nothing",
                         "a frame with a MsgHeartbeat from 0 to 0 within 5 s",
@@ -51,6 +54,7 @@ final class Streams {
                         Need.ETCD),
                 Case.of(
                         "stream.replaced",
+                        Section.STREAMS,
                         newest,
                         "two requests for the msgapp stream",
                         "the first stream is closed",
@@ -58,6 +62,7 @@ final class Streams {
                         Need.ETCD),
                 Case.of(
                         "stream.replaced-push",
+                        Section.STREAMS,
                         newest,
                         "two `POST /raft/stream/message`",
                         "the first stream is closed, and the second one works",
@@ -65,12 +70,14 @@ final class Streams {
                         Need.PUSH),
                 Case.of(
                         "stream.silent",
+                        Section.TIMEOUTS,
                         alive,
                         "an open stream, and then nothing",
                         "it is closed within 8 s",
                         Streams::silent),
                 Case.of(
                         "stream.bytewise",
+                        Section.LIMITS,
                         "TCP may cut a stream anywhere.",
                         "a message on the message stream, each byte in a chunk of its own",
                         "Raft gets it",

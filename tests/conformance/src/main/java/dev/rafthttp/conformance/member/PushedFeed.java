@@ -10,6 +10,7 @@ import java.time.Duration;
 
 /** A stream of the push dialect: the body of a {@code POST}, whose response has the acknowledgements. */
 public final class PushedFeed extends Feed {
+    private final Headers response;
     private final DataInputStream acknowledgements;
 
     /** Opens a stream, and throws if it is refused. */
@@ -22,10 +23,23 @@ public final class PushedFeed extends Feed {
             connection.close();
             throw new IOException("the stream was refused with " + accepted.start());
         }
+        this.response = accepted;
         this.acknowledgements = new DataInputStream(connection.body(accepted));
     }
 
-    /** The next acknowledgement: how many messages of this stream have been delivered. */
+    /** The headers with which the stream was accepted. */
+    public Headers response() {
+        return response;
+    }
+
+    /** Ends the body properly, and reads the response to its end. */
+    public byte[] end(Duration limit) throws IOException {
+        connection.endChunks();
+        connection.within(limit);
+        return acknowledgements.readAllBytes();
+    }
+
+    /** The next number of the response. Without extensions: how many messages of this stream have been delivered. */
     public long acknowledged(Duration limit) throws IOException {
         connection.within(limit);
         return acknowledgements.readLong();

@@ -208,7 +208,12 @@ public final class Subject implements AutoCloseable {
 
     /** The same, in the push dialect. */
     public PushedFeed pushedFeed(StreamKind kind) throws IOException {
-        return new PushedFeed(connection(), kind, push(kind));
+        return pushedFeed(kind, push(kind));
+    }
+
+    /** The same, opened by another request than the usual one. */
+    public PushedFeed pushedFeed(StreamKind kind, Request request) throws IOException {
+        return new PushedFeed(connection(), kind, request);
     }
 
     /** How the implementation asks for a stream, in etcd's dialect. */

@@ -113,7 +113,7 @@ public final class HttpConnection implements AutoCloseable {
         while (headers.status() == 100) {
             headers = readHeaders();
         }
-        return new Response(headers, new String(body(headers).readAllBytes(), StandardCharsets.UTF_8).strip());
+        return Response.of(headers, body(headers));
     }
 
     String readLine() throws IOException {

@@ -11,6 +11,7 @@ public final class Request {
     public static final String VERSION = "X-Server-Version";
     public static final String MIN_VERSION = "X-Min-Cluster-Version";
     public static final String CLUSTER = "X-Etcd-Cluster-ID";
+    public static final String EXTENSIONS = "X-Rafthttp-Extensions";
     public static final String LENGTH = "Content-Length";
     public static final String ENCODING = "Transfer-Encoding";
 

@@ -1,0 +1,132 @@
+package dev.rafthttp.conformance.cases;
+
+import dev.rafthttp.conformance.member.Feed;
+import dev.rafthttp.conformance.member.Subject;
+import dev.rafthttp.conformance.wire.Headers;
+import dev.rafthttp.conformance.wire.HttpConnection;
+import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
+import dev.rafthttp.conformance.wire.StreamKind;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.SocketException;
+import java.util.List;
+
+/** The echo, by which a writer tries whether a stream would pass. */
+final class Echoes {
+    private static final int LIMIT = 16;
+
+    private Echoes() {}
+
+    static List<Case> all() {
+        return List.of(
+                Case.of(
+                        "echo.bytes",
+                        Section.ECHO,
+                        "Each byte returns at once, and the response ends with the request.",
+                        "16 bytes, each after the echo of the one before, and the last chunk",
+                        "the same bytes, and the end of the response",
+                        Echoes::echoed,
+                        Need.PUSH),
+                Case.of(
+                        "echo.too-long",
+                        Section.ECHO,
+                        "An echo has 16 bytes at most.",
+                        "17 bytes",
+                        "the last does not return, and the connection is closed",
+                        Echoes::tooLong,
+                        Need.PUSH),
+                Case.of(
+                        "echo.streams-stay",
+                        Section.ECHO,
+                        "The echo touches no stream.",
+                        "an echo while both streams are open",
+                        "both go on",
+                        Echoes::beside,
+                        Need.PUSH),
+                Case.of(
+                        "echo.other-addressee",
+                        Section.CHECKS,
+                        "The echo is checked as a stream is.",
+                        "an echo with the ID of another member in `X-Raft-To`",
+                        "412 `to field mismatch`",
+                        Echoes::misaddressed,
+                        Need.PUSH));
+    }
+
+    private static Request request(Subject subject) {
+        return subject.request("POST", "/raft/stream/echo")
+                .with("Content-Type", "application/octet-stream")
+                .with("Expect", "100-continue")
+                .with(Request.ENCODING, "chunked");
+    }
+
+    /** Begins an echo, and lets as many bytes return as it may. Returns the rest of the response. */
+    private static InputStream echo(Subject subject, HttpConnection connection)
+            throws IOException, BrokenRuleException, NotOfferedException {
+        connection.send(request(subject));
+        Headers headers = connection.readHeaders();
+        if (headers.status() == 100) {
+            headers = connection.readHeaders();
+        }
+        InputStream body = connection.body(headers);
+        if (headers.status() != 200) {
+            Response refusal = Response.of(headers, body);
+            Checks.requireOffered(refusal, "the echo");
+            throw new BrokenRuleException(refusal.toString());
+        }
+        for (int i = 1; i <= LIMIT; i++) {
+            connection.writeChunk(new byte[] {(byte) i});
+            int returned = body.read();
+            if (returned != i) {
+                throw new BrokenRuleException(
+                        returned < 0
+                                ? "the response ended before byte " + i
+                                : "byte " + i + " returned as " + returned);
+            }
+        }
+        return body;
+    }
+
+    private static String echoed(Subject subject) throws IOException, BrokenRuleException, NotOfferedException {
+        try (HttpConnection connection = subject.connection()) {
+            InputStream rest = echo(subject, connection);
+            connection.endChunks();
+            if (rest.read() >= 0) {
+                throw new BrokenRuleException("more bytes than were sent");
+            }
+            return "they returned, and the response ended";
+        }
+    }
+
+    private static String tooLong(Subject subject) throws IOException, BrokenRuleException, NotOfferedException {
+        try (HttpConnection connection = subject.connection()) {
+            InputStream rest = echo(subject, connection);
+            connection.writeChunk(new byte[1]);
+            try {
+                throw new BrokenRuleException(rest.read() < 0 ? "the response ended properly" : "it returned");
+            } catch (EOFException | SocketException cut) {
+                return "the connection was closed";
+            }
+        }
+    }
+
+    private static String beside(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        try (Feed msgApps = subject.feed(StreamKind.MSGAPP);
+                Feed messages = subject.feed(StreamKind.MESSAGE)) {
+            echoed(subject);
+            Checks.expectNothingBefore(subject, msgApps, StreamKind.MSGAPP);
+            Checks.expectNothingBefore(subject, messages, StreamKind.MESSAGE);
+            return "both went on";
+        }
+    }
+
+    private static String misaddressed(Subject subject) throws IOException, BrokenRuleException, NotOfferedException {
+        Response response = subject.ask(
+                request(subject).with(Request.TO, Long.toHexString(subject.ids().other())), Checks.NOTHING);
+        Checks.requireOffered(response, "the echo");
+        return Checks.expect(response, 412, "to field mismatch");
+    }
+}

@@ -1,0 +1,169 @@
+package dev.rafthttp.conformance.cases;
+
+import dev.rafthttp.conformance.member.PushedFeed;
+import dev.rafthttp.conformance.member.Subject;
+import dev.rafthttp.conformance.wire.Frames;
+import dev.rafthttp.conformance.wire.Headers;
+import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.StreamKind;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** How the extensions of a push stream are negotiated, and the extension {@code full-acks}. */
+final class Extensions {
+    private static final StreamKind MESSAGE = StreamKind.MESSAGE;
+    private static final String FULL_ACKS = "full-acks";
+
+    private Extensions() {}
+
+    static List<Case> all() {
+        String unknown = "Unknown extensions are ignored, and the response names only those in use.";
+        String counted = "an acknowledgement of 2 delivered, 1 refused and 3 link heartbeats";
+        return List.of(
+                Case.of(
+                        "extension.none",
+                        Section.NEGOTIATION,
+                        "Every peer accepts the base.",
+                        "a stream without `X-Rafthttp-Extensions`",
+                        "no extension in the response, and acknowledgements of 8 bytes",
+                        subject -> base(subject, subject.push(MESSAGE)),
+                        Need.PUSH),
+                Case.of(
+                        "extension.unknown",
+                        Section.NEGOTIATION,
+                        unknown,
+                        "a stream that offers `no-such, full-acks-9`",
+                        "no extension in the response, and acknowledgements of 8 bytes",
+                        subject -> base(subject, offer(subject, "no-such, full-acks-9")),
+                        Need.PUSH),
+                Case.of(
+                        "extension.full-acks",
+                        Section.NEGOTIATION,
+                        "The response names the extensions that are in use.",
+                        "a stream that offers `full-acks`: two messages, one to another member, and three link heartbeats",
+                        "`full-acks` in the response, and " + counted,
+                        subject -> full(subject, FULL_ACKS),
+                        Need.PUSH),
+                Case.of(
+                        "extension.list",
+                        Section.NEGOTIATION,
+                        unknown,
+                        "the same frames in a stream that offers `no-such`, and in a second header `other,Full-Acks , third`",
+                        "only `full-acks` in the response, and " + counted,
+                        Extensions::listed,
+                        Need.PUSH),
+                Case.of(
+                        "extension.full-acks-heartbeat",
+                        Section.ACKNOWLEDGEMENTS,
+                        "An acknowledgement says which link heartbeat it answers, and counts all messages before that one.",
+                        "20 times a message and a link heartbeat, with `full-acks`",
+                        "the answer to each link heartbeat has its number, and as many messages",
+                        Extensions::answered,
+                        Need.PUSH));
+    }
+
+    private static Request offer(Subject subject, String extensions) {
+        return subject.push(MESSAGE).with(Request.EXTENSIONS, extensions);
+    }
+
+    /** The extensions that a response names. */
+    static Set<String> inUse(Headers response) {
+        return Arrays.stream(response.field("x-rafthttp-extensions").split(","))
+                .map(token -> token.strip().toLowerCase(Locale.ROOT))
+                .filter(token -> !token.isEmpty())
+                .collect(Collectors.toSet());
+    }
+
+    static void expectInUse(Headers response, Set<String> expected) throws BrokenRuleException {
+        if (!inUse(response).equals(expected)) {
+            throw new BrokenRuleException("the response names the extensions " + inUse(response));
+        }
+    }
+
+    private static String base(Subject subject, Request request)
+            throws IOException, BrokenRuleException, InterruptedException {
+        try (PushedFeed feed = subject.pushedFeed(MESSAGE, request)) {
+            expectInUse(feed.response(), Set.of());
+            Checks.expectNothingBefore(subject, feed, MESSAGE);
+            Acknowledgements.expectCount(subject, feed, 1);
+            // In an acknowledgement of 24 bytes, the next number would be that of the refused messages.
+            feed.write(MESSAGE.linkHeartbeat());
+            long next = feed.acknowledged(subject.limit(Acknowledgements.DEAD));
+            if (next != 1) {
+                throw new BrokenRuleException("an acknowledgement of 1, and then of " + next);
+            }
+            return "the base was used";
+        }
+    }
+
+    private static PushedFeed openFull(Subject subject, String offered) throws IOException, NotOfferedException {
+        PushedFeed feed = subject.pushedFeed(MESSAGE, offer(subject, offered));
+        if (inUse(feed.response()).isEmpty()) {
+            feed.close();
+            throw new NotOfferedException(FULL_ACKS);
+        }
+        return feed;
+    }
+
+    private static String listed(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        openFull(subject, FULL_ACKS).close();
+        try {
+            return full(subject, "no-such\r\n" + Request.EXTENSIONS + ": other,Full-Acks , third");
+        } catch (NotOfferedException onlyAlone) {
+            throw new BrokenRuleException("`full-acks` is used only if it is offered alone");
+        }
+    }
+
+    private static String full(Subject subject, String offered)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        try (PushedFeed feed = openFull(subject, offered)) {
+            expectInUse(feed.response(), Set.of(FULL_ACKS));
+            byte[] heartbeat = MESSAGE.linkHeartbeat();
+            byte[] first = Checks.marked(subject, MESSAGE, subject.nextMark());
+            long mark = subject.nextMark();
+            feed.write(Frames.join(
+                    first,
+                    heartbeat,
+                    Checks.misaddressed(subject),
+                    heartbeat,
+                    Checks.marked(subject, MESSAGE, mark),
+                    heartbeat));
+            expectAnswer(subject, feed, 2, 1, 3);
+            subject.takenBefore(mark);
+            return "both came";
+        }
+    }
+
+    private static String answered(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        try (PushedFeed feed = openFull(subject, FULL_ACKS)) {
+            for (int i = 1; i <= 20; i++) {
+                long mark = subject.nextMark();
+                feed.write(Frames.join(Checks.marked(subject, MESSAGE, mark), MESSAGE.linkHeartbeat()));
+                expectAnswer(subject, feed, i, 0, i);
+                subject.takenBefore(mark);
+            }
+            return "each had";
+        }
+    }
+
+    /** Reads up to the acknowledgement that answers a link heartbeat, and checks all of its numbers. */
+    private static void expectAnswer(Subject subject, PushedFeed feed, long delivered, long refused, long heartbeat)
+            throws IOException, BrokenRuleException {
+        long end = System.nanoTime() + 2 * subject.limit(Acknowledgements.DEAD).toNanos();
+        long[] numbers = new long[3];
+        while (numbers[2] < heartbeat && System.nanoTime() < end) {
+            for (int i = 0; i < numbers.length; i++) {
+                numbers[i] = feed.acknowledged(subject.limit(Acknowledgements.DEAD));
+            }
+        }
+        if (!Arrays.equals(numbers, new long[] {delivered, refused, heartbeat})) {
+            throw new BrokenRuleException("an acknowledgement of " + Arrays.toString(numbers));
+        }
+    }
+}
