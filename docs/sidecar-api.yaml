@@ -1862,6 +1862,7 @@ components:
       type: object
       required:
         - attached
+        - batched
         - queuedMessages
         - queuedBytes
         - underWay
@@ -1874,6 +1875,11 @@ components:
       additionalProperties: false
       properties:
         attached:
+          type: boolean
+        batched:
+          description: >-
+            Whether the attached stream goes in batches of finite posts, because a proxy does not pass it or delays it.
+            Always false for the pipeline.
           type: boolean
         queuedMessages:
           $ref: "#/components/schemas/Count"

@@ -172,6 +172,7 @@ class MainTest {
                 "Member and cluster:",
                 "Peers:",
                 "TLS with peers:",
+                "Network and timeouts:",
                 "Node side:",
                 "Folders:",
                 "Limits:",
@@ -373,7 +374,7 @@ class MainTest {
         assertThat(errLines())
                 .containsExactlyInAnyOrder(
                         "rafthttp sidecar: --initial-cluster \"http://127.0.0.1:11380\": expected https, since there is"
-                                + " --peer-cert-file",
+                                + " --peer-client-cert-auth",
                         "rafthttp sidecar: --peer-trusted-ca-file is missing: expected a PEM file with the"
                                 + " certificates of the CAs that issue the peers' certificates, since there is"
                                 + " --peer-client-cert-auth",
@@ -393,8 +394,7 @@ class MainTest {
                 .containsExactly(
                         "rafthttp relay: --initial-cluster \"https://127.0.0.1:1\": expected http, or else"
                                 + " --peer-cert-file and --peer-key-file",
-                        "rafthttp relay: --targets \"https://127.0.0.1:2\": expected http, or else --peer-cert-file and"
-                                + " --peer-key-file");
+                        "rafthttp relay: --targets \"https://127.0.0.1:2\": expected http, or else --peer-trusted-ca-file or --peer-cert-file");
     }
 
     @Test

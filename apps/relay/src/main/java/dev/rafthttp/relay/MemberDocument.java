@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink) {
 
+    private static final String EITHER_SCHEME = "http(s)";
+
     /** The file in which a relay keeps the members that were added and removed at run time. */
     static ChangesFile<RelayMember> file(Path folder, Topology topology) {
         return new ChangesFile<>(
@@ -58,12 +60,13 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
         }
         String scheme = topology.scheme();
         List<URI> frontends = urls("frontend", json.get("frontend"), scheme, errors);
-        List<URI> nextHop = urls(hop, json.get(hop), scheme, errors);
+        String hopScheme = topology.allowsEitherScheme() ? EITHER_SCHEME : scheme;
+        List<URI> nextHop = urls(hop, json.get(hop), hopScheme, errors);
         if (frontends.isEmpty() && errors.isEmpty()) {
             errors.add("frontend: expected at least one " + HttpUrl.expected(scheme));
         }
         if (nextHop.size() != 1 && errors.isEmpty()) {
-            errors.add(hop + ": expected one " + HttpUrl.expected(scheme));
+            errors.add(hop + ": expected one " + HttpUrl.expected(hopScheme));
         }
         if (errors.isEmpty() && frontends.contains(nextHop.get(0))) {
             errors.add(hop + " \"" + nextHop.get(0) + "\": expected another URL than the frontend");
@@ -88,7 +91,10 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
                 element.isJsonArray() ? element.getAsJsonArray().asList() : List.of(element);
         for (JsonElement each : elements) {
             try {
-                urls.add(HttpUrl.parse(string(each), scheme));
+                urls.add(
+                        scheme.equals(EITHER_SCHEME)
+                                ? HttpUrl.parsePeer(string(each))
+                                : HttpUrl.parse(string(each), scheme));
             } catch (IllegalArgumentException e) {
                 errors.add(field + " " + each + ": expected " + HttpUrl.expected(scheme) + "; " + e.getMessage());
             }

@@ -7,8 +7,10 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -53,6 +55,26 @@ class MembersFileTest {
 
         assertThat(Files.readString(folder.resolve("members.json")).replaceAll("\\s", ""))
                 .contains("\"target\":\"http://127.0.0.1:21381\"");
+    }
+
+    @Test
+    void shouldTakeAnHttpsNextHopBesideAPlainFrontendWhenTlsIsOnlyForDialling() {
+        Topology dialling = new Topology(
+                ALONE.cluster(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(PeerTls.trusting(folder)),
+                PeerPaths.ETCD,
+                true,
+                Optional.empty());
+        ChangesFile.Changes<RelayMember> changes = ChangesFile.Changes.<RelayMember>none()
+                .with(
+                        Relays.B,
+                        Relays.member(Relays.B, URI.create("http://127.0.0.1:11381"), URI.create("https://b:443")));
+
+        MemberDocument.file(folder, dialling).write(changes);
+
+        assertThat(MemberDocument.file(folder, dialling).read()).isEqualTo(changes);
     }
 
     @Test

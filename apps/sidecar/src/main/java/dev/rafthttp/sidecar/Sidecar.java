@@ -189,7 +189,10 @@ public final class Sidecar implements Service {
                 .serverVersion(options.version())
                 .closeTimeout(options.grace());
         options.limits().applyTo(config);
-        options.tls().ifPresent(config::tls);
+        boolean isPlain =
+                options.listenPeers().stream().allMatch(url -> url.getScheme().equals("http"));
+        options.tls().ifPresent(isPlain ? config::dialTls : config::tls);
+        options.forwardProxy().ifPresent(config::forwardProxy);
         return config.build();
     }
 

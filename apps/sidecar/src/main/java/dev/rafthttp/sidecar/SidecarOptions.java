@@ -25,7 +25,8 @@ import java.util.Optional;
  * @param advertised the URLs that this member tells its peers to use
  * @param listenPeers the URLs that it listens on for peers
  * @param peers all other members
- * @param tls TLS between members; empty if it is not used
+ * @param tls TLS between members, only for dialling if all of listenPeers are http; empty if it is not used
+ * @param forwardProxy through which peers are reached; empty if there is none
  * @param dialect the dialect of peers that are added without one
  * @param version the etcd version that this member announces
  * @param listenNode the URL that the node uses to reach the sidecar
@@ -49,6 +50,7 @@ public record SidecarOptions(
         List<URI> listenPeers,
         List<NodePeer> peers,
         Optional<PeerTls> tls,
+        Optional<URI> forwardProxy,
         Dialect dialect,
         ServerVersion version,
         URI listenNode,
@@ -73,6 +75,7 @@ public record SidecarOptions(
                 listenPeers,
                 peers,
                 tls,
+                forwardProxy,
                 dialect,
                 version,
                 listenNode,

@@ -58,6 +58,7 @@ class AbsentNodeIT extends SidecarFixture {
                 List.of(peerB),
                 peers,
                 Optional.empty(),
+                Optional.empty(),
                 Dialect.PUSH,
                 new ServerVersion(3, 6, 0),
                 nodeB,

@@ -96,6 +96,23 @@ class SidecarTlsTest extends SidecarFixture {
     }
 
     @Test
+    void shouldDialWithTlsWhenItsOwnListenerIsPlain() throws Exception {
+        PeerTls ofB = ca.mutual(folder, "b", "127.0.0.1");
+        start(Sidecars.withTls(
+                Sidecars.options(
+                        Sidecars.A, peerA, Sidecars.B, secureB, nodeA, folder, Optional.empty(), Optional.empty()),
+                PeerTls.trusting(ofB.trustedCaFile().orElseThrow())));
+        start(Sidecars.withTls(
+                Sidecars.options(
+                        Sidecars.B, secureB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                PeerTls.of(ofB.certFile(), ofB.keyFile())));
+
+        awaitStreams(nodeA);
+        awaitStreams(nodeB);
+        postUntilReceived(frames(1, 1));
+    }
+
+    @Test
     void shouldTakeHttpsUrlsWhenAPeerIsPutAtRunTime() throws Exception {
         startA();
         startB(ca.mutual(folder, "b", "127.0.0.1"));

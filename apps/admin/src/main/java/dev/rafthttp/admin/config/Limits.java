@@ -4,7 +4,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.internal.config.TransportConfig;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.Map;
 
 /**
  * Limits what messages, peers, unauthenticated clients and users of the HTTP API may use in a process.
@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param apiReaders how many readers of the tap there may be, and how many of events
  * @param peers how many peers or members the API accepts
  * @param snapshotBytes how many bytes the snapshot data from peers may take in its folder
- * @param peerTimeout how long a dial may take, and a push stream may be silent; empty: the transport's defaults
+ * @param timeouts those that differ from the transport's defaults
  */
 public record Limits(
         HeapLimits heap,
@@ -26,7 +26,7 @@ public record Limits(
         int apiReaders,
         int peers,
         long snapshotBytes,
-        Optional<Duration> peerTimeout) {
+        Map<PeerTimeout, Duration> timeouts) {
     /** The defaults in this JVM. */
     public static final Limits OF_JVM = new Limits(
             HeapLimits.OF_JVM,
@@ -36,32 +36,37 @@ public record Limits(
             8,
             256,
             Long.MAX_VALUE,
-            Optional.empty());
+            Map.of());
 
     /** A copy with other limits for the memory of messages. */
     public Limits withHeap(HeapLimits limits) {
-        return new Limits(limits, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, peerTimeout);
+        return new Limits(limits, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, timeouts);
     }
 
     /** A copy with other limits for senders at the ports for peers. */
     public Limits withAccess(AccessLimits limits) {
-        return new Limits(heap, limits, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, peerTimeout);
+        return new Limits(heap, limits, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, timeouts);
     }
 
     /** A copy with another limit for received snapshot data. */
     public Limits withSnapshotBytes(long bytes) {
-        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, bytes, peerTimeout);
+        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, bytes, timeouts);
     }
 
-    /** A copy with another timeout for peers. */
+    /** A copy with one timeout for dials, silent push streams and unreachable peers. */
     public Limits withPeerTimeout(Duration timeout) {
-        return new Limits(
-                heap, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, Optional.of(timeout));
+        return withTimeouts(
+                Map.of(PeerTimeout.DIAL, timeout, PeerTimeout.STREAM, timeout, PeerTimeout.UNREACHABLE, timeout));
+    }
+
+    /** A copy with these timeouts, and the defaults of all others. */
+    public Limits withTimeouts(Map<PeerTimeout, Duration> given) {
+        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, Map.copyOf(given));
     }
 
     /** Sets those of the limits that a transport enforces. */
     public TransportConfig.Builder applyTo(TransportConfig.Builder config) {
-        peerTimeout.ifPresent(timeout -> config.dialTimeout(timeout).streamTimeout(timeout));
+        PeerTimeout.apply(timeouts, config);
         return config.limits(heap).access(access).slowDelay(slowDelay);
     }
 }

@@ -164,7 +164,8 @@ function laneState(cell, [name, lane]) {
     cell.append(element("span", { class: "mark", "aria-hidden": "true" }), element("b"), element("small"));
   }
   write(cell.children[1], isPost ? "posts" : lane.attached ? "attached" : "detached");
-  write(cell.children[2], !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.withNames(lane.lastFailure.reason)}` : "");
+  const failure = !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.withNames(lane.lastFailure.reason)}` : "";
+  write(cell.children[2], lane.batched ? " in batches" : failure);
 }
 
 function showTable(table, columns, rows, keyOf) {

@@ -46,6 +46,7 @@ class DocumentsTest {
     void shouldNameEverythingAsTheApiDoesWhenItIsAPeer() {
         LaneStatus lane = new LaneStatus(
                 false,
+                false,
                 1,
                 2,
                 11,
@@ -74,7 +75,7 @@ class DocumentsTest {
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","
                         + "\"activeSince\":\"2026-11-30T20:00:00Z\",\"received\":9,\"impersonated\":10,"
                         + "\"lanes\":{\"msgapp\":{"
-                        + "\"attached\":false,\"queuedMessages\":1,\"queuedBytes\":2,\"underWay\":11,"
+                        + "\"attached\":false,\"batched\":false,\"queuedMessages\":1,\"queuedBytes\":2,\"underWay\":11,"
                         + "\"sent\":3,\"delivered\":4,"
                         + "\"inDoubt\":5,\"dropped\":{\"queue_full\":6},"
                         + "\"roundTripP50Nanos\":7,\"roundTripP99Nanos\":8,\"lastFailure\":{"

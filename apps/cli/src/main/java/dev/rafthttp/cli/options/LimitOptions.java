@@ -204,7 +204,7 @@ public class LimitOptions {
                 Values.number(MAX_NODE_READERS, nodeReaders, 1, MOST_CONNECTIONS, usual.apiReaders(), errors),
                 Values.number(MAX_PEERS, peers, 1, MOST_CONNECTIONS, usual.peers(), errors),
                 usual.snapshotBytes(),
-                usual.peerTimeout());
+                usual.timeouts());
     }
 
     private AccessLimits access(ValidationErrors errors) {

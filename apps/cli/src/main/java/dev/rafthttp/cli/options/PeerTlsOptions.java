@@ -124,12 +124,16 @@ public final class PeerTlsOptions {
      * Reads the files, and checks that these options agree with each other and with the URLs. Adds what is wrong to the
      * errors.
      *
-     * @param urls the URLs by the option that gives them. With TLS all of them must be https, without TLS none
+     * @param listeners the URLs to listen at, by the option that gives them. Either all of them are https, or none
+     * @param dialsHttps whether a URL that is dialled is https
      * @param names the names that people give to a member; asked whenever a certificate is compared
      * @return empty if TLS is not used, or something is wrong
      */
     public Optional<PeerTls> check(
-            Map<String, List<URI>> urls, Function<MemberId, String> names, ValidationErrors errors) {
+            Map<String, List<URI>> listeners,
+            boolean dialsHttps,
+            Function<MemberId, String> names,
+            ValidationErrors errors) {
         Optional<Boolean> auth = Values.bool(CLIENT_CERT_AUTH, clientCertAuth, errors);
         boolean asksPeers = auth.orElse(false);
         boolean mayAskPeers = asksPeers || auth.isEmpty() && clientCertAuth != null;
@@ -137,12 +141,22 @@ public final class PeerTlsOptions {
         MemberBinding binding = binding(mayAskPeers, names, errors);
         Duration within = renewal(errors);
         Optional<String> reason = reason(asksPeers);
-        urls.forEach((option, named) -> checkSchemes(option, named, reason.isPresent(), errors));
+        boolean isPlain = isOnlyForDialling(listeners, dialsHttps, asksPeers);
+        String expected = reason.isEmpty()
+                ? "http, or else " + CERT_FILE + " and " + KEY_FILE
+                : "https, since there is " + (asksPeers && areAllPlain(listeners) ? CLIENT_CERT_AUTH : CERT_FILE);
+        if (!isPlain) {
+            listeners.forEach((option, urls) -> checkSchemes(option, urls, reason.isPresent(), expected, errors));
+        }
         if (reason.isEmpty()) {
             return Optional.empty();
         }
-        Optional<Path> certificate = required(CERT_FILE, certFile, TlsFile.CERTIFICATE, reason.get(), errors);
-        Optional<Path> key = required(KEY_FILE, keyFile, TlsFile.KEY, reason.get(), errors);
+        boolean hasNone = isPlain && certFile == null && keyFile == null;
+        Optional<Path> certificate = hasNone
+                ? Optional.of(PeerTls.NO_FILE)
+                : required(CERT_FILE, certFile, TlsFile.CERTIFICATE, reason.get(), errors);
+        Optional<Path> key =
+                hasNone ? Optional.of(PeerTls.NO_FILE) : required(KEY_FILE, keyFile, TlsFile.KEY, reason.get(), errors);
         Optional<Path> trusted = asksPeers
                 ? required(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, CLIENT_CERT_AUTH, errors)
                 : path(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, errors);
@@ -167,9 +181,35 @@ public final class PeerTlsOptions {
         return Optional.of(tls);
     }
 
+    /**
+     * Whether the listeners may stay plain. Not if they are to check certificates, and not if this member's certificate would be used
+     * nowhere: then the user has most probably forgotten an https.
+     */
+    private boolean isOnlyForDialling(Map<String, List<URI>> listeners, boolean dialsHttps, boolean asksPeers) {
+        return areAllPlain(listeners) && !asksPeers && (dialsHttps || certFile == null);
+    }
+
+    /** Whether none of these URLs is https. */
+    public static boolean areAllPlain(Map<String, List<URI>> urls) {
+        return urls.values().stream()
+                .flatMap(List::stream)
+                .noneMatch(url -> url.getScheme().equals("https"));
+    }
+
+    /** Checks the next hops of a relay: all https if it listens with TLS, and none if it has no option of TLS. */
+    public void checkNextHops(Map<String, List<URI>> nextHops, boolean areListenersPlain, ValidationErrors errors) {
+        boolean hasTls = reason("true".equals(clientCertAuth)).isPresent();
+        if (!hasTls || !areListenersPlain) {
+            String expected = hasTls
+                    ? "https, since there is " + CERT_FILE
+                    : "http, or else " + TRUSTED_CA_FILE + " or " + CERT_FILE;
+            nextHops.forEach((option, urls) -> checkSchemes(option, urls, hasTls, expected, errors));
+        }
+    }
+
     /** @return the default if the option is invalid */
     private Duration renewal(ValidationErrors errors) {
-        if (renewal != null && certFile == null) {
+        if (renewal != null && certFile == null && trustedCaFile == null) {
             errors.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
             return PeerTls.DEFAULT_RENEWAL;
         }
@@ -247,10 +287,10 @@ public final class PeerTlsOptions {
                 .findFirst();
     }
 
-    private static void checkSchemes(String option, List<URI> urls, boolean tls, ValidationErrors errors) {
+    private static void checkSchemes(
+            String option, List<URI> urls, boolean tls, String expected, ValidationErrors errors) {
         String scheme = tls ? "https" : "http";
-        String expected =
-                tls ? "https, since there is " + CERT_FILE : "http, or else " + CERT_FILE + " and " + KEY_FILE;
+
         for (URI url : urls) {
             if (!url.getScheme().equals(scheme)) {
                 errors.add(option, url.toString(), expected);

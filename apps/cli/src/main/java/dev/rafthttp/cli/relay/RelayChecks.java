@@ -14,6 +14,7 @@ import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.relay.RelayOptions;
@@ -71,19 +72,29 @@ final class RelayChecks {
         Optional<TokenFile> token = flags.api.token(errors);
         Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
         checkPlaces(listenUplink, listenNode);
-        Optional<PeerTls> tls = flags.tls.check(urls(listenUplink), called::of, errors);
+        boolean arePlain = PeerTlsOptions.areAllPlain(listeners(listenUplink));
+        Optional<PeerTls> tls =
+                flags.tls.check(listeners(listenUplink), !PeerTlsOptions.areAllPlain(nextHops()), called::of, errors);
+        flags.tls.checkNextHops(nextHops(), arePlain, errors);
+        Optional<URI> forwardProxy = flags.network.forwardProxy(errors);
         Optional<ClusterId> cluster = clusterId();
         PeerPaths paths = paths();
         Duration grace = flags.shutdown.check(errors);
         Optional<Path> stateDir = flags.state.check(errors);
-        Limits limits = flags.limits.check(errors);
+        Limits limits = flags.limits.check(errors).withTimeouts(flags.network.timeouts(errors));
         Experiment experiment = flags.experiment.check(errors);
         Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
         Optional<FaultScript> script = errors.isEmpty() ? script(ids) : Optional.empty();
         errors.throwIfAny();
         Optional<MemberId> local = Optional.ofNullable(flags.cluster.local).map(ids::get);
         Topology topology = new Topology(
-                cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())), local, listenUplink, tls, paths);
+                cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())),
+                local,
+                listenUplink,
+                tls,
+                paths,
+                arePlain,
+                forwardProxy);
         return new RelayOptions(
                 topology,
                 members(ids, topology),
@@ -156,14 +167,21 @@ final class RelayChecks {
                 });
     }
 
-    /** All URLs of members and of other relays, by the option that gives them. */
-    private Map<String, List<URI>> urls(Optional<URI> listenUplink) {
+    /** The URLs at which relays listen, by the option that gives them. */
+    private Map<String, List<URI>> listeners(Optional<URI> listenUplink) {
         Map<String, List<URI>> urls = new LinkedHashMap<>();
         urls.put(
                 ClusterOptions.INITIAL_CLUSTER,
                 frontends.values().stream().flatMap(List::stream).toList());
-        urls.put(RelayFlags.TARGETS, List.copyOf(targets.values()));
+
         urls.put(RelayFlags.LISTEN_UPLINK, listenUplink.stream().toList());
+        return urls;
+    }
+
+    /** The URLs that the relay dials, by the option that gives them. */
+    private Map<String, List<URI>> nextHops() {
+        Map<String, List<URI>> urls = new LinkedHashMap<>();
+        urls.put(RelayFlags.TARGETS, List.copyOf(targets.values()));
         urls.put(RelayFlags.UPLINKS, List.copyOf(uplinks.values()));
         return urls;
     }

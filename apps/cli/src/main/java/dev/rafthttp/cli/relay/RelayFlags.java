@@ -4,6 +4,7 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.LimitOptions;
+import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
@@ -32,16 +33,19 @@ final class RelayFlags {
     @ArgGroup(validate = false, order = 3, heading = "%nTLS with peers:%n")
     PeerTlsOptions tls = new PeerTlsOptions();
 
-    @ArgGroup(validate = false, order = 4, heading = "%nNode side:%n")
+    @ArgGroup(validate = false, order = 4, heading = "%nNetwork and timeouts:%n")
+    NetworkOptions network = new NetworkOptions();
+
+    @ArgGroup(validate = false, order = 5, heading = "%nNode side:%n")
     ApiOptions api = new ApiOptions();
 
-    @ArgGroup(validate = false, order = 5, heading = "%nFolders:%n")
+    @ArgGroup(validate = false, order = 6, heading = "%nFolders:%n")
     StateOptions state = new StateOptions();
 
-    @ArgGroup(validate = false, order = 6, heading = "%nLimits:%n")
+    @ArgGroup(validate = false, order = 7, heading = "%nLimits:%n")
     LimitOptions limits = new LimitOptions();
 
-    @ArgGroup(validate = false, order = 7, heading = "%nExperiments:%n")
+    @ArgGroup(validate = false, order = 8, heading = "%nExperiments:%n")
     Experiments experiment = new Experiments();
 
     @Mixin

@@ -72,6 +72,10 @@ public final class SidecarChecks {
         checkPlaces(listenPeers, listenNode, callback);
         Optional<PeerTls> tls = flags.tls.check(
                 Map.of(optionOfListenPeers(), listenPeers),
+                identity.stream()
+                        .flatMap(who -> who.members().values().stream())
+                        .flatMap(List::stream)
+                        .anyMatch(url -> url.getScheme().equals("https")),
                 id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
                 errors);
         Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a folder", errors);
@@ -79,8 +83,10 @@ public final class SidecarChecks {
         Duration grace = flags.shutdown.check(errors);
         Limits limits = flags.limits
                 .check(errors)
+                .withTimeouts(flags.network.timeouts(errors))
                 .withSnapshotBytes(LimitOptions.size(
                         SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.limits.maxSnapshotDirBytes, Long.MAX_VALUE, errors));
+        Optional<URI> forwardProxy = flags.network.forwardProxy(errors);
         Experiment experiment = flags.experiment.check(errors);
         errors.throwIfAny();
         Identity who = identity.orElseThrow();
@@ -92,6 +98,7 @@ public final class SidecarChecks {
                 listenPeers,
                 peers(who, dialect.orElseThrow()),
                 tls,
+                forwardProxy,
                 dialect.orElseThrow(),
                 version.orElseThrow(),
                 listenNode.orElseThrow(),

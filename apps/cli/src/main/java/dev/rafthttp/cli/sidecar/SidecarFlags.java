@@ -5,6 +5,7 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
@@ -36,16 +37,19 @@ public final class SidecarFlags {
     @ArgGroup(validate = false, order = 3, heading = "%nTLS with peers:%n")
     PeerTlsOptions tls = new PeerTlsOptions();
 
-    @ArgGroup(validate = false, order = 4, heading = "%nNode side:%n")
+    @ArgGroup(validate = false, order = 4, heading = "%nNetwork and timeouts:%n")
+    NetworkOptions network = new NetworkOptions();
+
+    @ArgGroup(validate = false, order = 5, heading = "%nNode side:%n")
     Api api = new Api();
 
-    @ArgGroup(validate = false, order = 5, heading = "%nFolders:%n")
+    @ArgGroup(validate = false, order = 6, heading = "%nFolders:%n")
     State state = new State();
 
-    @ArgGroup(validate = false, order = 6, heading = "%nLimits:%n")
+    @ArgGroup(validate = false, order = 7, heading = "%nLimits:%n")
     Limits limits = new Limits();
 
-    @ArgGroup(validate = false, order = 7, heading = "%nExperiments:%n")
+    @ArgGroup(validate = false, order = 8, heading = "%nExperiments:%n")
     ExperimentOptions experiment = new ExperimentOptions();
 
     @Mixin

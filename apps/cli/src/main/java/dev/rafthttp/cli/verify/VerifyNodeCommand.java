@@ -6,6 +6,7 @@ import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.sidecar.SidecarChecks;
 import dev.rafthttp.cli.sidecar.SidecarFlags;
@@ -114,6 +115,9 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         options.tls()
                 .ifPresent(tls ->
                         errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with simulated peers"));
+        options.forwardProxy()
+                .ifPresent(
+                        url -> errors.add(NetworkOptions.PROXY_URL, url.toString(), "no proxy with simulated peers"));
         errors.throwIfAny();
         LogNames names = new LogNames();
         options.names().names().forEach(names::put);

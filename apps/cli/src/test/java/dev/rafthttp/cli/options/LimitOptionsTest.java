@@ -9,7 +9,7 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -108,7 +108,7 @@ class LimitOptionsTest {
                         3,
                         256,
                         Long.MAX_VALUE,
-                        Optional.empty()));
+                        Map.of()));
         assertThat(errors.isEmpty()).isTrue();
     }
 

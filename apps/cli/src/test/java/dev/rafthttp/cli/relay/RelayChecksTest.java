@@ -141,12 +141,34 @@ class RelayChecksTest {
     }
 
     @Test
+    void shouldUseTlsOnlyToDialWhenItListensAtHttpAndChecksNoClients() {
+        besideB();
+        speakTls();
+        flags.peering.uplinks = "a=https://a:443,c=https://c:443";
+        flags.network.proxyUrl = "http://proxy:3128";
+        flags.network.stream = "9s";
+        assertThat(errors())
+                .contains(
+                        "--listen-uplink \"http://10.0.0.2:2480\": expected https, since there is --peer-client-cert-auth");
+
+        flags.tls.clientCertAuth = null;
+        flags.tls.certFile = null;
+        flags.tls.keyFile = null;
+        RelayOptions options = conclude();
+
+        assertThat(options.topology().scheme()).isEqualTo("http");
+        assertThat(options.topology().allowsEitherScheme()).isTrue();
+        assertThat(options.topology().forwardProxy()).contains(URI.create("http://proxy:3128"));
+        assertThat(options.limits().timeouts()).containsValue(Duration.ofSeconds(9));
+    }
+
+    @Test
     void shouldAskForACertificateWhenAUrlIsHttps() {
         flags.peering.targets = flags.peering.targets.replace("a=http:", "a=https:");
 
         assertThat(errors())
-                .containsExactly("--targets \"https://127.0.0.1:21380\": expected http, or else --peer-cert-file and"
-                        + " --peer-key-file");
+                .containsExactly(
+                        "--targets \"https://127.0.0.1:21380\": expected http, or else --peer-trusted-ca-file or --peer-cert-file");
     }
 
     @Test

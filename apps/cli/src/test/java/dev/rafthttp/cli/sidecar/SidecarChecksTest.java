@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.PeerTimeout;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.fixture.TestCa;
@@ -196,6 +197,45 @@ class SidecarChecksTest {
         assertThat(options.peers())
                 .extracting(peer -> peer.urls().get(0).getScheme())
                 .containsExactlyInAnyOrder("https", "http");
+    }
+
+    @Test
+    void shouldUseTlsOnlyToDialWhenItListensAtHttpAndChecksNoClients() {
+        PeerTls files = givenFiles("a");
+        flags.member.name = "a";
+        flags.member.initialCluster = "a=https://a:443,b=https://b:443";
+        flags.peering.listenPeerUrls = "http://127.0.0.1:11380";
+        assertInvalids(
+                "--listen-peer-urls \"http://127.0.0.1:11380\": expected https, since there is --peer-client-cert-auth");
+
+        flags.tls.clientCertAuth = null;
+        assertThat(conclude().tls().orElseThrow().certFile()).isEqualTo(files.certFile());
+
+        flags.tls.certFile = null;
+        flags.tls.keyFile = null;
+        assertThat(conclude().tls())
+                .contains(PeerTls.trusting(files.trustedCaFile().orElseThrow()));
+    }
+
+    @Test
+    void shouldRefuseACertificateWhenNoUrlIsHttps() {
+        givenFiles("a");
+        flags.tls.clientCertAuth = null;
+        flags.member.name = "a";
+        flags.member.initialCluster = "a=http://127.0.0.1:11380,b=http://127.0.0.1:11381";
+
+        assertInvalids("--initial-cluster \"http://127.0.0.1:11380\": expected https, since there is --peer-cert-file");
+    }
+
+    @Test
+    void shouldTakeProxyAndTimeoutsWhenTheyAreGiven() {
+        flags.member.name = "a";
+        flags.member.initialCluster = "a=http://127.0.0.1:11380";
+        flags.network.proxyUrl = "http://proxy:3128";
+        flags.network.dial = "3s";
+
+        assertThat(conclude().forwardProxy()).contains(URI.create("http://proxy:3128"));
+        assertThat(conclude().limits().timeouts()).containsOnlyKeys(PeerTimeout.DIAL);
     }
 
     @Test

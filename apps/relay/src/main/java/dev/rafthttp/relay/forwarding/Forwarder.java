@@ -6,6 +6,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -86,6 +87,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
 
     private final MemberId member;
+    private final Optional<URI> forwardProxy;
     private final HttpClientTransportOverHTTP connections;
 
     /**
@@ -96,6 +98,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * @param threads shared, and neither started nor stopped here
      * @param relay the name of this run in {@code Via}
      * @param tls with next hops; empty: none
+     * @param forwardProxy on the way to the next hop; empty: none
      */
     public Forwarder(
             MemberId member,
@@ -106,7 +109,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
             QueuedThreadPool threads,
             String relay,
             PostInspector posts,
-            Optional<TlsReloader> tls) {
+            Optional<TlsReloader> tls,
+            Optional<URI> forwardProxy) {
         super(request -> HttpURI.build(nextHop.get().resolve("/").toString())
                 .pathQuery(paths.routeOf(request).target()));
         this.paths = paths;
@@ -122,6 +126,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
                         .filter(step -> step.compareTo(MAX_CONNECTION_AGE) < 0)
                         .orElse(MAX_CONNECTION_AGE));
         this.member = member;
+        this.forwardProxy = forwardProxy;
     }
 
     @Override
@@ -144,6 +149,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         http.setConnectTimeout(CONNECT_TIMEOUT.toMillis());
         http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
         http.setUserAgentField(null);
+        forwardProxy.ifPresent(url -> ForwardProxy.use(http, url));
     }
 
     @Override

@@ -102,12 +102,19 @@ public final class MemberProxy implements AutoCloseable {
                 relay,
                 new PostInspector(
                         topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, received, faults),
-                transport.tls());
+                transport.tls(),
+                topology.forwardProxyTo(member.id()));
         Handler routed = new Router(topology.paths(), streams, certified(forwarder));
         Handler guarded = new LoopGuard(relay, member.id(), routed);
         Handler watched = new RefusalWatch(member.id(), topology.paths(), traffic::isKnown, events, guarded);
         Handler whole = new ErrorGuard(traffic::exchangeFailed, watched);
-        this.frontend = new Frontend(threads, this::mayBeMember, whole, grace, transport.tls(), limits.access());
+        this.frontend = new Frontend(
+                threads,
+                this::mayBeMember,
+                whole,
+                grace,
+                transport.tls().filter(files -> !config.isListenerPlain()),
+                limits.access());
     }
 
     private boolean mayBeMember(Request request) {
@@ -145,7 +152,8 @@ public final class MemberProxy implements AutoCloseable {
                 .serverVersion(Couplings.UNTOLD)
                 .closeTimeout(grace);
         limits.applyTo(config);
-        topology.tls().ifPresent(config::tls);
+        topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
+        topology.forwardProxyFrom(member.id()).ifPresent(config::forwardProxy);
         return config.build();
     }
 

@@ -20,23 +20,52 @@ import java.util.Optional;
  * @param cluster all members' cluster
  * @param local the member beside it; empty if the relay is alone
  * @param listenUplink where it listens for the other relays; there is one if there is a local member
- * @param tls at every frontend, target and uplink; empty: at none
+ * @param tls at every frontend, target and uplink, unless the listeners are plain; empty: at none
  * @param paths the requests that it lets through
+ * @param areListenersPlain whether TLS is used only towards next hops, which may then be http or https
+ * @param forwardProxy through which next hops are reached, except for the local member; empty: none
  */
 public record Topology(
         ClusterId cluster,
         Optional<MemberId> local,
         Optional<URI> listenUplink,
         Optional<PeerTls> tls,
-        PeerPaths paths) {
+        PeerPaths paths,
+        boolean areListenersPlain,
+        Optional<URI> forwardProxy) {
+    /** A relay without a forward proxy, with TLS everywhere or nowhere. */
+    public Topology(
+            ClusterId cluster,
+            Optional<MemberId> local,
+            Optional<URI> listenUplink,
+            Optional<PeerTls> tls,
+            PeerPaths paths) {
+        this(cluster, local, listenUplink, tls, paths, false, Optional.empty());
+    }
+
     /** A relay that lets only etcd's own requests through. */
     public Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI> listenUplink, Optional<PeerTls> tls) {
         this(cluster, local, listenUplink, tls, PeerPaths.ETCD);
     }
 
-    /** The scheme of every URL of a member. */
+    /** The scheme of every URL at which the relay listens. */
     public String scheme() {
-        return tls.isPresent() ? "https" : "http";
+        return tls.isPresent() && !areListenersPlain ? "https" : "http";
+    }
+
+    /** Whether a next hop may be http or https. Otherwise it has the {@link #scheme} of the listeners. */
+    public boolean allowsEitherScheme() {
+        return tls.isPresent() && areListenersPlain;
+    }
+
+    /** The forward proxy on the way to a member's next hop. */
+    Optional<URI> forwardProxyTo(MemberId id) {
+        return forwardProxy.filter(url -> !isLocal(id));
+    }
+
+    /** The forward proxy for the streams that a member's proxy dials. Beside a member, those of the others dial only that member. */
+    Optional<URI> forwardProxyFrom(MemberId proxied) {
+        return forwardProxy.filter(url -> isDirect(proxied));
     }
 
     /** Whether this member is the one beside the relay. */

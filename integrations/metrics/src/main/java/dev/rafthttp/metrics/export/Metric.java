@@ -289,6 +289,12 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                         "rafthttp_stream_attached",
                         "1 while a stream to the peer is attached, otherwise 0",
                         (peer, lane) -> status(peer, lane).attached() ? 1 : 0),
+                lanes(
+                        STREAMS,
+                        MetricType.GAUGE,
+                        "rafthttp_stream_batched",
+                        "1 while the stream to the peer goes in batches of finite posts, otherwise 0",
+                        (peer, lane) -> status(peer, lane).batched() ? 1 : 0),
                 stream(
                         "rafthttp_closed_streams_total",
                         "Attached streams to the peer that closed",

@@ -1,0 +1,120 @@
+package dev.rafthttp.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.forwarding.PeerPaths;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.testkit.TunnelProxy;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Two relays whose uplinks pass a forward proxy that lets no push stream through. */
+class UplinkProxyIT {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    private final TunnelProxy proxy = new TunnelProxy();
+    private final URI frontendOfA = Relays.freeUrl();
+    private final URI frontendOfB = Relays.freeUrl();
+    private final URI uplinkOfA = Relays.freeUrl();
+    private final URI uplinkOfB = Relays.freeUrl();
+    private final RecordingCallback inboxOfB = new RecordingCallback();
+    private final List<AutoCloseable> running = new ArrayList<>(List.of(proxy));
+    private long sent;
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
+    }
+
+    @Test
+    void shouldPassAllMessagesInOrderWhenUplinksGoInBatches() {
+        proxy.blockStreams();
+        ListeningTransport a = member(Relays.A, Relays.B, frontendOfB, new RecordingCallback());
+        ListeningTransport b = member(Relays.B, Relays.A, frontendOfA, inboxOfB);
+        RelayOptions besideA = relay(Relays.A, uplinkOfA, a.urls().get(0), uplinkOfB);
+        relay(Relays.B, uplinkOfB, uplinkOfA, b.urls().get(0));
+        await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
+
+        await().atMost(LIMIT).until(() -> Relays.status(besideA).toString().contains("\"batched\":true"));
+        await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(LIMIT)
+                .until(() -> {
+                    a.send(Message.newBuilder()
+                            .setType(MessageType.MsgHeartbeat)
+                            .setFrom(Relays.A.value())
+                            .setTo(Relays.B.value())
+                            .setCommit(sent++)
+                            .build());
+                    return sent >= 300;
+                });
+
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(inboxOfB.processed())
+                        .extracting(Message::getCommit)
+                        .isEqualTo(LongStream.range(0, sent).boxed().toList()));
+        try (RawConnection forwarded = RawConnection.to(frontendOfB)) {
+            assertThat(forwarded.send("GET /version HTTP/1.0\n\n").head()).contains(" 200 ");
+        }
+        assertThat(proxy.targets()).containsExactlyInAnyOrder(uplinkOfA.getAuthority(), uplinkOfB.getAuthority());
+    }
+
+    private static boolean isAttached(ListeningTransport member) {
+        return member.status().peers().get(0).lanes().get(Lane.MESSAGE).attached();
+    }
+
+    private ListeningTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
+        TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
+                .peerDialect(Dialect.ETCD)
+                .dialTimeout(LIMIT)
+                .build();
+        ListeningTransport transport =
+                ListeningTransport.builder(config, inbox).listen("127.0.0.1", 0).build();
+        running.add(0, transport);
+        transport.addPeer(other, List.of(itsFrontend));
+        transport.start();
+        return transport;
+    }
+
+    private RelayOptions relay(MemberId local, URI uplink, URI toA, URI toB) {
+        RelayOptions options = Relays.options(
+                new Topology(
+                        Relays.CLUSTER,
+                        Optional.of(local),
+                        Optional.of(uplink),
+                        Optional.empty(),
+                        PeerPaths.ETCD,
+                        true,
+                        Optional.of(proxy.url())),
+                Limits.OF_JVM.withPeerTimeout(LIMIT),
+                Experiment.NONE,
+                Relays.member(Relays.A, frontendOfA, toA),
+                Relays.member(Relays.B, frontendOfB, toB));
+        Relay relay = new Relay(new LogNames(), options);
+        running.add(0, relay);
+        relay.start();
+        return options;
+    }
+}

@@ -1,0 +1,34 @@
+package dev.rafthttp.sidecar;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.TunnelProxy;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class SidecarProxyTest extends SidecarFixture {
+    @Test
+    void shouldShowBatchesInStatusAndMetricsWhenAProxyPassesNoStream() throws Exception {
+        TunnelProxy proxy = new TunnelProxy();
+        running.add(proxy);
+        proxy.blockStreams();
+        b(Optional.empty());
+        start(Sidecars.withForwardProxy(
+                Sidecars.options(
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
+                proxy.url()));
+        awaitStreams();
+        postUntilReceived(frames(1, 1));
+
+        JsonObject lanes = firstPeerOf(nodeA).getAsJsonObject("lanes");
+        assertThat(lanes.getAsJsonObject("message").get("batched").getAsBoolean())
+                .isTrue();
+        assertThat(lanes.getAsJsonObject("pipeline").get("batched").getAsBoolean())
+                .isFalse();
+        assertThat(get(nodeA.resolve("/metrics")).body())
+                .containsPattern("rafthttp_stream_batched\\{lane=\"message\".*} 1");
+    }
+}

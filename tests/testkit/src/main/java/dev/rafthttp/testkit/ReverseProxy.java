@@ -1,0 +1,154 @@
+package dev.rafthttp.testkit;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** A real HTTP proxy before one member, in a process of its own, with a configuration from {@code tests/network/proxies}. */
+public final class ReverseProxy implements AutoCloseable {
+    private static final String CONFIGURATIONS = "tests/network/proxies/";
+
+    /** The address and the ports in the configurations, which are replaced by free ones. */
+    private static final Pattern EXAMPLES = Pattern.compile("\\b(10\\.0\\.0\\.1|2380|2443|12380)\\b");
+
+    /** Which proxy. Each has a folder of its name. */
+    public enum Program {
+        NGINX,
+        HAPROXY,
+        CADDY,
+        TRAEFIK,
+        APACHE,
+        GO
+    }
+
+    /** Which of its configurations. */
+    public enum Configuration {
+        DEFAULT,
+        BEST
+    }
+
+    private final URI url = FreeUrls.next();
+    private final URI tlsUrl = URI.create("https://" + FreeUrls.next().getAuthority());
+    private final URI member;
+    private final ChildProcess process;
+
+    /**
+     * Starts the proxy, and waits until it listens.
+     *
+     * @param member where the member listens, without TLS
+     * @param shared the folder of all proxies of a test
+     */
+    public ReverseProxy(Program program, Configuration configuration, URI member, Path shared) throws IOException {
+        this.member = member;
+        String name = program.name().toLowerCase(Locale.ROOT);
+        String chosen = configuration.name().toLowerCase(Locale.ROOT);
+        Path folder = Files.createDirectory(shared.resolve(name + "-" + url.getPort()));
+        Files.copy(certificate(shared), folder.resolve("tls.pem"));
+        Files.copy(shared.resolve("tls.pem.key"), folder.resolve("tls.pem.key"));
+        configure(Checkout.resolve(CONFIGURATIONS + name), chosen, folder);
+        Command command = switch (program) {
+            case NGINX -> Command.of(Command.find("nginx"), "-p", folder, "-c", "main.conf");
+            case HAPROXY -> Command.of(Command.find("haproxy"), "-db", "-f", "chosen.cfg");
+            case CADDY ->
+                Command.of(Command.find("caddy"), "run", "--adapter", "caddyfile", "--config", "chosen.caddy")
+                        .env("XDG_DATA_HOME", folder)
+                        .env("XDG_CONFIG_HOME", folder);
+            case TRAEFIK -> Command.of(Command.find("traefik"), "--configFile", "chosen.yml");
+            case APACHE -> Command.of(Command.find("apache2"), "-d", folder, "-f", "main.conf", "-DFOREGROUND");
+            case GO ->
+                Command.of(goProxy(shared), chosen, url.getAuthority(), tlsUrl.getAuthority(), member.getAuthority());
+        };
+        process = command.in(folder).start(folder.resolve("proxy.log"));
+        await(name + " listens")
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> !process.isAlive() || (accepts(url) && accepts(tlsUrl)));
+        if (!process.isAlive()) {
+            throw new Command.FailedException(process + " has ended; it printed\n" + process.output());
+        }
+    }
+
+    /** The self-signed certificate, in PEM, of all proxies that share a folder. */
+    public static Path certificate(Path shared) {
+        Path certificate = shared.resolve("tls.pem");
+        if (!Files.exists(certificate)) {
+            Command.of(
+                            "openssl",
+                            "req",
+                            "-x509",
+                            "-newkey",
+                            "ec",
+                            "-pkeyopt",
+                            "ec_paramgen_curve:prime256v1",
+                            "-nodes",
+                            "-subj",
+                            "/CN=proxy",
+                            "-addext",
+                            "subjectAltName=IP:127.0.0.1",
+                            "-keyout",
+                            "tls.pem.key",
+                            "-out",
+                            certificate)
+                    .in(shared)
+                    .check();
+        }
+        return certificate;
+    }
+
+    private static Path goProxy(Path shared) {
+        Path program = shared.resolve("go-proxy");
+        if (!Files.exists(program)) {
+            Toolchains.go(CONFIGURATIONS + "go", "build", "-o", program, ".").check();
+        }
+        return program;
+    }
+
+    private void configure(Path source, String chosen, Path folder) throws IOException {
+        Map<String, Object> actual = Map.of(
+                "10.0.0.1", url.getHost(), "2380", url.getPort(), "2443", tlsUrl.getPort(), "12380", member.getPort());
+        List<Path> files;
+        try (Stream<Path> listed = Files.list(source)) {
+            files = listed.toList();
+        }
+        for (Path file : files) {
+            Files.writeString(
+                    folder.resolve(file.getFileName().toString().replace(chosen, "chosen")),
+                    EXAMPLES.matcher(Files.readString(file))
+                            .replaceAll(example -> String.valueOf(actual.get(example.group()))));
+        }
+    }
+
+    private static boolean accepts(URI url) throws IOException {
+        try (Socket socket = new Socket(url.getHost(), url.getPort())) {
+            return socket.isConnected();
+        }
+    }
+
+    /** Where it listens without TLS. */
+    public URI url() {
+        return url;
+    }
+
+    /** Where it terminates TLS. */
+    public URI tlsUrl() {
+        return tlsUrl;
+    }
+
+    @Override
+    public void close() {
+        // SIGTERM first, or Apache httpd leaves its semaphores behind. Others would then wait for their streams.
+        process.process().destroy();
+        if (!process.endsWithin(Duration.ofSeconds(1))) {
+            process.kill();
+        }
+    }
+}
