@@ -694,6 +694,7 @@
         <module>tests/interop</module>
         <module>tests/conformance</module>
         <module>tests/consumers</module>
+        <module>tests/network</module>
         <module>tests/chaos</module>
         <module>tests/browser</module>
         <module>tests/bench</module>

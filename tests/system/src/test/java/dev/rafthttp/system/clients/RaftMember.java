@@ -49,17 +49,23 @@ final class RaftMember implements AutoCloseable {
         return id;
     }
 
-    /** Where the other sidecars reach this one. */
+    /** Where its sidecar listens for the others. */
     URI peers() {
         return peers;
     }
 
     void startSidecar() throws IOException {
+        startSidecar(peers);
+    }
+
+    /** @param announced where the others reach it: {@link #peers}, or a proxy before that */
+    void startSidecar(URI announced) throws IOException {
         List<String> options = List.of(
                 "sidecar",
                 "--member-id=" + id,
                 "--cluster-id=1",
-                "--peer=" + id + "=" + peers,
+                "--peer=" + id + "=" + announced,
+                "--listen-peer-urls=" + peers,
                 "--listen-node=" + toNode,
                 "--snapshot-dir=" + folder.resolve("snapshots"),
                 "--state-dir=" + folder.resolve("state"));

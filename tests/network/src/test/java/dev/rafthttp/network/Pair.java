@@ -1,0 +1,287 @@
+package dev.rafthttp.network;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.ByteArrayInputStream;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A leader and a follower in this JVM. The leader sends heartbeats and MsgApp, and the follower responds to the heartbeats. Any thread. */
+final class Pair implements AutoCloseable {
+    /** Long enough to be found in a log line. */
+    private static final AtomicLong IDS = new AtomicLong(0xabcd000);
+
+    private static final int TICKS_PER_SECOND = 100;
+    private static final int TICKS_PER_HEARTBEAT = 10;
+    private static final int TICKS_PER_LARGE = 10 * TICKS_PER_SECOND;
+    private static final int PEAK_WINDOW = 2_048;
+    private static final ByteString SMALL = ByteString.copyFrom(new byte[100]);
+
+    /**
+     * What the leader sends beside 10 heartbeats per second.
+     *
+     * @param data of a MsgApp
+     * @param largeData of one MsgApp in every 10 s
+     */
+    record Load(int appsPerSecond, ByteString data, ByteString largeData) {
+        Load(int appsPerSecond, int bytes, int largeBytes) {
+            this(appsPerSecond, ByteString.copyFrom(new byte[bytes]), ByteString.copyFrom(new byte[largeBytes]));
+        }
+    }
+
+    final Flow heartbeats = new Flow();
+    final Flow responses = new Flow();
+    final Flow apps = new Flow();
+
+    /** Counts of both members, since their streams were attached. */
+    final AtomicInteger unreachable = new AtomicInteger();
+
+    final AtomicInteger slow = new AtomicInteger();
+    final AtomicInteger cuts = new AtomicInteger();
+
+    /** When the leader is next told that the follower is unreachable. */
+    private volatile CompletableFuture<Long> reportNanos = new CompletableFuture<>();
+
+    private final MemberId leaderId = new MemberId(IDS.incrementAndGet());
+    private final MemberId followerId = new MemberId(IDS.incrementAndGet());
+    private final JettyRaftTransport leader;
+    private final JettyRaftTransport follower;
+    private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
+
+    /** Starts both members. They do not know each other yet. */
+    Pair(Dialect dialect, URI leaderListens, URI followerListens, Path folder) {
+        this(leaderListens, followerListens, folder, builder -> builder.peerDialect(dialect));
+    }
+
+    Pair(URI leaderListens, URI followerListens, Path folder, UnaryOperator<JettyRaftTransport.Builder> options) {
+        leader = member(leaderId, options, leaderListens, folder);
+        follower = member(followerId, options, followerListens, folder);
+    }
+
+    private JettyRaftTransport member(
+            MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listens, Path folder) {
+        JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1)))
+                .listen(listens.getHost(), listens.getPort())
+                .snapshots(new FileSnapshotStore(folder.resolve(id.toString())))
+                .listener(peer -> new PeerListener() {
+                    @Override
+                    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+                        if (direction == Direction.OUTBOUND && !(cause instanceof Reopening)) {
+                            cuts.incrementAndGet();
+                        }
+                    }
+                })
+                .build(new Raft());
+        transport.start();
+        return transport;
+    }
+
+    private final class Raft implements RaftCallback {
+        @Override
+        public CompletionStage<Void> process(Message message) {
+            switch (message.getType()) {
+                case MsgHeartbeat -> {
+                    heartbeats.arrived(message);
+                    follower.send(responses
+                            .number(message(MessageType.MsgHeartbeatResp, followerId, leaderId))
+                            .build());
+                }
+                case MsgHeartbeatResp -> responses.arrived(message);
+                case MsgApp -> apps.arrived(message);
+                default -> {}
+            }
+            return TAKEN;
+        }
+
+        @Override
+        public void reportUnreachable(MemberId id) {
+            unreachable.incrementAndGet();
+            if (id.equals(followerId)) {
+                reportNanos.complete(System.nanoTime());
+            }
+        }
+
+        @Override
+        public void reportSlow(MemberId id, PeerStatus.LinkStatus link) {
+            if (link.slow()) {
+                slow.incrementAndGet();
+            }
+        }
+    }
+
+    /** Tells each member where it reaches the other. */
+    void connect(URI leaderUrl, URI followerUrl) {
+        leader.addPeer(followerId, List.of(followerUrl));
+        follower.addPeer(leaderId, List.of(leaderUrl));
+    }
+
+    /** Waits for all four streams, and begins to count. One member may have dialled before the other knew it. */
+    void awaitAttached() {
+        await("the streams of " + this)
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> streams().allMatch(LaneStatus::attached));
+        List.of(unreachable, slow, cuts).forEach(count -> count.set(0));
+    }
+
+    private Stream<LaneStatus> streams() {
+        return Stream.of(leader, follower)
+                .map(member -> member.status().peers().get(0).lanes())
+                .flatMap(lanes -> Stream.of(lanes.get(Lane.MSGAPP), lanes.get(Lane.MESSAGE)));
+    }
+
+    /** How the four streams go: {@code streams}, {@code batches}, or both. */
+    String mode() {
+        return streams()
+                .map(lane -> lane.batched() ? "batches" : "streams")
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining("+"));
+    }
+
+    /** The median that the leader has measured on the message stream. */
+    double roundTripMillis() {
+        return Objects.requireNonNull(leader.status().peers().get(0).lanes().get(Lane.MESSAGE))
+                        .roundTripP50Nanos()
+                / 1e6;
+    }
+
+    /** Whether a log line names one of the members. */
+    boolean isNamedIn(String line) {
+        return line.contains(leaderId.toString()) || line.contains(followerId.toString());
+    }
+
+    /** Sends at a fixed rate, whatever arrives. The result is completed after the last message. */
+    CompletableFuture<Void> send(Load load, Duration duration) {
+        CompletableFuture<Void> sent = new CompletableFuture<>();
+        AtomicLong ticks = new AtomicLong();
+        // Not all pairs send their large messages at the same moment.
+        long phase = leaderId.value() * 37 % TICKS_PER_LARGE;
+        Future<?> ticking = clock.scheduleAtFixedRate(
+                () -> {
+                    long tick = ticks.getAndIncrement();
+                    if (tick < duration.toSeconds() * TICKS_PER_SECOND) {
+                        tick(load, tick, tick % TICKS_PER_LARGE == phase % (duration.toSeconds() * TICKS_PER_SECOND));
+                    } else {
+                        sent.complete(null);
+                    }
+                },
+                0,
+                1_000 / TICKS_PER_SECOND,
+                TimeUnit.MILLISECONDS);
+        return sent.thenRun(() -> ticking.cancel(false));
+    }
+
+    private void tick(Load load, long tick, boolean withLarge) {
+        if (tick % TICKS_PER_HEARTBEAT == 0) {
+            leader.send(heartbeats
+                    .number(message(MessageType.MsgHeartbeat, leaderId, followerId))
+                    .build());
+        }
+        long due = (tick + 1) * load.appsPerSecond / TICKS_PER_SECOND - tick * load.appsPerSecond / TICKS_PER_SECOND;
+        for (int i = 0; i < due; i++) {
+            leader.send(app(withLarge && i == 0 ? load.largeData : load.data));
+        }
+    }
+
+    /** MsgApp of 100 bytes per second, if the leader sends as fast as they arrive. */
+    long peakRate(Duration duration) {
+        long before = apps.received();
+        long lost = apps.missing();
+        Future<?> filling = clock.scheduleWithFixedDelay(
+                () -> leader.send(Stream.generate(() -> app(SMALL))
+                        .limit(PEAK_WINDOW + lost - apps.missing())
+                        .toList()),
+                0,
+                1,
+                TimeUnit.MILLISECONDS);
+        long start = System.nanoTime();
+        await().until(() -> System.nanoTime() - start > duration.toNanos());
+        filling.cancel(false);
+        return (apps.received() - before) * 1_000_000_000 / (System.nanoTime() - start);
+    }
+
+    CompletionStage<Void> sendSnapshot(int bytes) {
+        Message.Builder message = message(MessageType.MsgSnap, leaderId, followerId)
+                .setSnapshot(Snapshot.newBuilder()
+                        .setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(1)));
+        return leader.sendSnapshot(message.build(), new ByteArrayInputStream(new byte[bytes]), bytes);
+    }
+
+    /** Completed with {@link System#nanoTime} when the leader is next told that the follower is unreachable. */
+    CompletableFuture<Long> nextReport() {
+        CompletableFuture<Long> next = new CompletableFuture<>();
+        reportNanos = next;
+        return next;
+    }
+
+    long missing() {
+        return heartbeats.missing() + responses.missing() + apps.missing();
+    }
+
+    long reordered() {
+        return heartbeats.reordered() + responses.reordered() + apps.reordered();
+    }
+
+    private Message app(ByteString data) {
+        Message.Builder app =
+                apps.number(message(MessageType.MsgApp, leaderId, followerId)).setLogTerm(1);
+        return app.addEntries(Entry.newBuilder()
+                        .setTerm(1)
+                        .setIndex(app.getIndex() + 1)
+                        .setData(data))
+                .build();
+    }
+
+    private static Message.Builder message(MessageType type, MemberId from, MemberId to) {
+        return Message.newBuilder()
+                .setType(type)
+                .setFrom(from.value())
+                .setTo(to.value())
+                .setTerm(1);
+    }
+
+    @Override
+    public void close() {
+        clock.shutdownNow();
+        leader.close();
+        follower.close();
+    }
+
+    @Override
+    public String toString() {
+        return "members " + leaderId + " and " + followerId;
+    }
+}

@@ -1,0 +1,255 @@
+package dev.rafthttp.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.ReverseProxy;
+import dev.rafthttp.testkit.ReverseProxy.Configuration;
+import dev.rafthttp.testkit.ReverseProxy.Program;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.Logger;
+
+/** Two members with a real proxy before each. The cases of a test run at the same time, and each prints a line. */
+class ProxiesIT {
+    private static final Load LOAD = new Load(300, 100, 4 << 20);
+    private static final int MAX_WARNINGS = 10;
+    private static final String TRUST_STORE = "javax.net.ssl.trustStore";
+    private static final String PASSWORD = "public";
+
+    /** With the logs of the proxies. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private static Path folder;
+
+    private static boolean isWarm;
+
+    private final LogLines log = LogLines.named(Logger.ROOT_LOGGER_NAME);
+    private final List<ReverseProxy> proxies = new ArrayList<>();
+    private final List<Case> cases = new ArrayList<>();
+
+    private record Case(String name, Pair pair, URI leaderUrl, URI followerUrl) {}
+
+    @BeforeAll
+    static void trustTheProxies() throws Exception {
+        Path store = folder.resolve("trust.p12");
+        Command.of(
+                        Jvm.JAVA.resolveSibling("keytool"),
+                        "-importcert",
+                        "-noprompt",
+                        "-file",
+                        ReverseProxy.certificate(folder),
+                        "-keystore",
+                        store,
+                        "-storepass",
+                        PASSWORD)
+                .check();
+        System.setProperty(TRUST_STORE, store.toString());
+        System.setProperty(TRUST_STORE + "Password", PASSWORD);
+    }
+
+    @AfterAll
+    static void trustAsBefore() {
+        System.clearProperty(TRUST_STORE);
+        System.clearProperty(TRUST_STORE + "Password");
+    }
+
+    @AfterEach
+    void close() {
+        log.close();
+        closeCases();
+    }
+
+    private void closeCases() {
+        cases.parallelStream().forEach(each -> each.pair.close());
+        proxies.parallelStream().forEach(ReverseProxy::close);
+        cases.clear();
+        proxies.clear();
+    }
+
+    @Test
+    void shouldLoseNothingWhenBehindDefaultNginxOrGoForSeconds() throws Exception {
+        Pair nginx = add(Program.NGINX, Configuration.DEFAULT, false, Dialect.PUSH);
+        add(Program.NGINX, Configuration.DEFAULT, false, Dialect.ETCD);
+        add(Program.GO, Configuration.DEFAULT, false, Dialect.PUSH);
+
+        run(LOAD, Duration.ofSeconds(4));
+
+        assertNothingLost();
+        assertThat(nginx.mode()).isEqualTo("batches");
+    }
+
+    @Test
+    @Tag("network")
+    void shouldLoseNothingWhenProxiesHaveTheirDefaultConfiguration() throws Exception {
+        warmUp();
+        URI leader = FreeUrls.next();
+        URI follower = FreeUrls.next();
+        cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, folder), leader, follower));
+        addAll(Configuration.DEFAULT);
+
+        run(LOAD, Duration.ofSeconds(150));
+
+        assertNothingLost();
+        assertThat(cases).allSatisfy(each -> {
+            assertThat(each.pair.unreachable).as("unreachable").hasValue(0);
+            assertThat(warnings(each)).hasSizeLessThanOrEqualTo(MAX_WARNINGS);
+        });
+        printPeakRates();
+    }
+
+    @Test
+    @Tag("network")
+    void shouldPassStreamsAndSnapshotsWhenProxiesHaveTheirBestConfiguration() throws Exception {
+        warmUp();
+        addAll(Configuration.BEST);
+
+        run(LOAD, Duration.ofSeconds(20));
+
+        assertNothingLost();
+        assertThat(cases).allSatisfy(each -> {
+            assertThat(each.pair.mode())
+                    .as(each.name)
+                    .isEqualTo(each.name.startsWith("APACHE") ? "batches" : "streams");
+            assertThat(each.pair.sendSnapshot(8 << 20)).as(each.name).succeedsWithin(Duration.ofMinutes(1));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "nginx/best.conf",
+                "haproxy/best.cfg",
+                "caddy/best.caddy",
+                "traefik/best.yml",
+                "traefik/routes.yml",
+                "apache/best.conf",
+                "go/best.go"
+            })
+    void shouldShowTheTestedFileWhenTheGuideHasAConfiguration(String file) throws IOException {
+        assertThat(Checkout.resolve("docs/guides/proxies.md"))
+                .content()
+                .contains(Files.readString(Checkout.resolve("tests/network/proxies/" + file)));
+    }
+
+    /** Beside 26 members the compiler gets no time, and without it AES is too slow for their load. */
+    private void warmUp() throws IOException {
+        if (isWarm) {
+            return;
+        }
+        add(Program.NGINX, Configuration.DEFAULT, true, Dialect.PUSH);
+        add(Program.GO, Configuration.DEFAULT, true, Dialect.PUSH);
+        run(new Load(300, 4 << 10, 4 << 20), Duration.ofSeconds(30));
+        closeCases();
+        log.all().clear();
+        isWarm = true;
+    }
+
+    private void addAll(Configuration configuration) throws IOException {
+        for (Program program : Program.values()) {
+            add(program, configuration, false, Dialect.PUSH);
+            add(program, configuration, true, Dialect.PUSH);
+        }
+    }
+
+    private Pair add(Program program, Configuration configuration, boolean tls, Dialect dialect) throws IOException {
+        URI leader = FreeUrls.next();
+        URI follower = FreeUrls.next();
+        URI leaderUrl = proxy(program, configuration, tls, leader);
+        URI followerUrl = proxy(program, configuration, tls, follower);
+        Pair pair = new Pair(dialect, leader, follower, folder);
+        cases.add(new Case(
+                program + (tls ? ", TLS" : "") + (dialect == Dialect.ETCD ? ", etcd" : ""),
+                pair,
+                leaderUrl,
+                followerUrl));
+        return pair;
+    }
+
+    private URI proxy(Program program, Configuration configuration, boolean tls, URI member) throws IOException {
+        ReverseProxy proxy = new ReverseProxy(program, configuration, member, folder);
+        proxies.add(proxy);
+        return tls ? proxy.tlsUrl() : proxy.url();
+    }
+
+    private void run(Load load, Duration duration) {
+        for (Case each : cases) {
+            System.out.println(each.name + ": " + each.pair);
+            each.pair.connect(each.leaderUrl, each.followerUrl);
+            each.pair.awaitAttached();
+        }
+        cases.stream().map(each -> each.pair.send(load, duration)).toList().forEach(CompletableFuture::join);
+    }
+
+    private void assertNothingLost() {
+        try {
+            await().untilAsserted(() -> assertThat(cases)
+                    .allSatisfy(
+                            each -> assertThat(each.pair.missing()).as("lost").isZero()));
+        } finally {
+            printResults();
+        }
+        assertThat(cases)
+                .allSatisfy(each ->
+                        assertThat(each.pair.reordered()).as("reordered").isZero());
+    }
+
+    /** A warning that names no member counts for every case. */
+    private List<String> warnings(Case of) {
+        return log.warnings().stream()
+                .filter(line ->
+                        of.pair.isNamedIn(line) || cases.stream().noneMatch(other -> other.pair.isNamedIn(line)))
+                .toList();
+    }
+
+    private void printResults() {
+        System.out.println(
+                "| proxy | mode | lost | reordered | unreachable | warnings | heartbeat p50, p99 (ms) | MsgApp p50, p99 (ms) |");
+        for (Case each : cases) {
+            Pair pair = each.pair;
+            System.out.println(String.format(
+                    Locale.ROOT,
+                    "| %s | %s | %d | %d | %s | %d | %.1f, %.1f | %.1f, %.1f |",
+                    each.name,
+                    pair.mode(),
+                    pair.missing(),
+                    pair.reordered(),
+                    pair.unreachable,
+                    warnings(each).size(),
+                    pair.heartbeats.latencyMillis(0.5),
+                    pair.heartbeats.latencyMillis(0.99),
+                    pair.apps.latencyMillis(0.5),
+                    pair.apps.latencyMillis(0.99)));
+        }
+    }
+
+    /** One after the other, after a run for the compiler. */
+    private void printPeakRates() {
+        Duration duration = Duration.ofSeconds(2);
+        cases.get(0).pair.peakRate(duration);
+        System.out.println("| proxy | peak MsgApp per second |");
+        cases.forEach(each -> System.out.println("| " + each.name + " | " + each.pair.peakRate(duration) + " |"));
+    }
+}

@@ -1,0 +1,187 @@
+package dev.rafthttp.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.network.Wan.Link;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Toolchains;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Both dialects across links that delay, lose and queue IP packets. All links run at the same time, and each prints a line. */
+@Tag("network")
+class WanIT {
+    private static final Duration IDLE = Duration.ofSeconds(20);
+    private static final Duration LOADED = Duration.ofSeconds(120);
+    private static final Load QUIET = new Load(20, 100, 100);
+
+    /** Each dialect alone sends 2.6 Mbit/s. */
+    private static final Load BULK = new Load(20, 16 << 10, 16 << 10);
+
+    private static final Link SATURATED = new Link(80, 0, 4);
+
+    /** For a busy machine. */
+    private static final long SLACK_MILLIS = 2_000;
+
+    @TempDir
+    private Path folder;
+
+    private final List<Wan> wans = new ArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    /** In milliseconds. */
+    private record RoundTrip(double measured, double ping) {
+        @Override
+        public String toString() {
+            return String.format(Locale.ROOT, "%.0f, %.0f", measured, ping);
+        }
+    }
+
+    /** Of one dialect. */
+    private record Counts(int cuts, int unreachable, int slow, long heartbeats, long heartbeatP99Millis) {
+        Counts(Pair pair) {
+            this(
+                    pair.cuts.get(),
+                    pair.unreachable.get(),
+                    pair.slow.get(),
+                    pair.heartbeats.received(),
+                    Math.round(pair.heartbeats.latencyMillis(0.99)));
+        }
+    }
+
+    /** @param reportMillis how long after its stop the peer was reported, in the push dialect and in etcd's */
+    private record Result(
+            Link link, RoundTrip idle, RoundTrip loaded, Counts push, Counts etcd, List<Long> reportMillis) {}
+
+    @AfterEach
+    void close() {
+        threads.shutdownNow();
+        wans.parallelStream().forEach(Wan::close);
+    }
+
+    @Test
+    void shouldConnectAndKeepStreamsWhenLinksAreLongLossyOrFull() throws Exception {
+        Path program = folder.resolve("wan");
+        Toolchains.go("tests/network/wan", "build", "-o", program, ".").check();
+        for (int rtt : List.of(80, 300, 600, 1_100)) {
+            for (int loss : List.of(0, 1, 5)) {
+                wans.add(new Wan(program, new Link(rtt, loss, 100), folder));
+            }
+        }
+        wans.add(new Wan(program, SATURATED, folder));
+
+        // Otherwise all members would wait for the same classes to be loaded, and their first dials would time out.
+        wans.get(0).connect();
+        wans.get(0).pairs().forEach(Pair::awaitAttached);
+
+        List<Result> results;
+        int slowOnLoopback;
+        // A busy machine makes every peer slow. This pair shows that first, because it has half the default limit.
+        URI leader = FreeUrls.next();
+        URI follower = FreeUrls.next();
+        try (Pair control = new Pair(leader, follower, folder, builder -> builder.slowDelay(Duration.ofMillis(20)))) {
+            control.connect(leader, follower);
+            control.awaitAttached();
+            results = wans.stream().map(wan -> CompletableFuture.supplyAsync(() -> run(wan), threads)).toList().stream()
+                    .map(CompletableFuture::join)
+                    .toList();
+            slowOnLoopback = control.slow.get();
+        }
+
+        print(results);
+        System.out.println("slow on loopback: " + slowOnLoopback);
+        assertThat(results).allSatisfy(result -> {
+            assertThat(result.push.heartbeats).isPositive();
+            assertThat(result.etcd.heartbeats).isPositive();
+            assertThat(result.push.cuts).isLessThanOrEqualTo(result.etcd.cuts + 1);
+        });
+        assertThat(results)
+                .filteredOn(result -> result.link.lossPercent() == 0 && !result.link.equals(SATURATED))
+                .allSatisfy(steady -> {
+                    int rtt = steady.link.rttMillis();
+                    assertThat(steady.push.slow + steady.etcd.slow)
+                            .as("slow only if loopback is")
+                            .matches(slow -> slow == 0 || slowOnLoopback > 0);
+                    assertThat(List.of(steady.idle.measured, steady.loaded.measured))
+                            .allMatch(measured -> measured >= 0.9 * rtt);
+                    assertThat(steady.reportMillis).allMatch(millis -> millis <= 2_000 + 4L * rtt + SLACK_MILLIS);
+                });
+    }
+
+    private static Result run(Wan wan) {
+        wan.connect();
+        wan.pairs().forEach(Pair::awaitAttached);
+        RoundTrip idle = roundTripAfter(IDLE, wan);
+
+        // The load goes on until the peer has stopped.
+        for (Pair pair : wan.pairs()) {
+            var unused = pair.send(wan.link.equals(SATURATED) ? BULK : QUIET, LOADED.multipliedBy(2));
+        }
+        RoundTrip loaded = roundTripAfter(LOADED, wan);
+        Counts push = new Counts(wan.push);
+        Counts etcd = new Counts(wan.etcd);
+
+        List<CompletableFuture<Long>> reports =
+                wan.pairs().stream().map(Pair::nextReport).toList();
+        long stopped = wan.stop();
+        await("the reports across " + wan)
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> reports.stream().allMatch(Future::isDone));
+        return new Result(
+                wan.link,
+                idle,
+                loaded,
+                push,
+                etcd,
+                reports.stream()
+                        .map(report -> TimeUnit.NANOSECONDS.toMillis(report.join() - stopped))
+                        .toList());
+    }
+
+    private static RoundTrip roundTripAfter(Duration duration, Wan wan) {
+        long start = System.nanoTime();
+        await().forever().until(() -> System.nanoTime() - start > duration.toNanos());
+        double ping = wan.ping();
+        return new RoundTrip(wan.push.roundTripMillis(), ping);
+    }
+
+    private static void print(List<Result> results) {
+        System.out.println("Pairs of numbers are push, etcd; round trips are measured, ping. Times are in ms.");
+        System.out.println(
+                "| RTT | loss | Mbit/s | idle | loaded | cuts | unreachable | slow | heartbeat p99 | stop reported after |");
+        for (Result each : results) {
+            System.out.println(String.format(
+                    "| %d | %d %% | %d | %s | %s | %d, %d | %d, %d | %d, %d | %d, %d | %d, %d |",
+                    each.link.rttMillis(),
+                    each.link.lossPercent(),
+                    each.link.mbit(),
+                    each.idle,
+                    each.loaded,
+                    each.push.cuts,
+                    each.etcd.cuts,
+                    each.push.unreachable,
+                    each.etcd.unreachable,
+                    each.push.slow,
+                    each.etcd.slow,
+                    each.push.heartbeatP99Millis,
+                    each.etcd.heartbeatP99Millis,
+                    each.reportMillis.get(0),
+                    each.reportMillis.get(1)));
+        }
+    }
+}

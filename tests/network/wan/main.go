@@ -1,0 +1,106 @@
+// Command wan is a link that delays, loses and queues IP packets, between two addresses of this machine. It needs root, and
+// no netem, which many kernels lack. The link disappears with the process.
+//
+// The ends are NET.1 and NET.2. They reach each other as NET.130 and NET.129, which are routed into a TUN device. A packet comes
+// back from there with the bit 128 flipped in both addresses. One address gains what the other loses, so all checksums stay valid.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"log"
+	"math/rand"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+// The offsets of the last bytes of the addresses in an IPv4 header.
+const source, destination = 15, 19
+
+type packet struct {
+	bytes   []byte
+	arrival time.Time
+}
+
+func main() {
+	network := flag.String("net", "198.18.0", "the first three bytes of all addresses")
+	rtt := flag.Duration("rtt", 0, "the round trip")
+	loss := flag.Float64("loss", 0, "the percentage of packets that is lost in each direction")
+	mbit := flag.Float64("mbit", 100, "the rate in each direction")
+	queue := flag.Duration("queue", 2*time.Second, "a packet that would wait longer is dropped")
+	seed := flag.Int64("seed", 1, "of the losses")
+	flag.Parse()
+
+	tun := open(*network)
+	random := rand.New(rand.NewSource(*seed))
+	var busyUntil [2]time.Time
+	var underWay [2]chan packet
+	for i := range underWay {
+		underWay[i] = make(chan packet, 1<<16)
+		go deliver(underWay[i], tun)
+	}
+	fmt.Println("ready")
+	for {
+		bytes := make([]byte, 1500)
+		size, err := syscall.Read(tun, bytes)
+		check(err)
+		if bytes[0]>>4 != 4 || random.Float64()*100 < *loss {
+			continue
+		}
+		direction, start := bytes[source]&1, time.Now()
+		if wait := busyUntil[direction].Sub(start); wait > *queue {
+			continue
+		} else if wait > 0 {
+			start = busyUntil[direction]
+		}
+		busyUntil[direction] = start.Add(time.Duration(float64(size) * 8000 / *mbit))
+		bytes[source] ^= 128
+		bytes[destination] ^= 128
+		underWay[direction] <- packet{bytes[:size], busyUntil[direction].Add(*rtt / 2)}
+	}
+}
+
+func deliver(packets <-chan packet, tun int) {
+	for each := range packets {
+		time.Sleep(time.Until(each.arrival))
+		_, err := syscall.Write(tun, each.bytes)
+		check(err)
+	}
+}
+
+func open(network string) int {
+	tun, err := syscall.Open("/dev/net/tun", syscall.O_RDWR|syscall.O_CLOEXEC, 0)
+	check(err)
+	request := struct {
+		name  [16]byte
+		flags uint16
+		_     [22]byte
+	}{flags: syscall.IFF_TUN | syscall.IFF_NO_PI}
+	device := fmt.Sprint("wan", os.Getpid())
+	copy(request.name[:], device)
+	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(tun), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request))); errno != 0 {
+		log.Fatal("TUNSETIFF: ", errno)
+	}
+	// CUBIC is the default of Linux, and fills a queue. BBR would not.
+	ip := exec.Command("ip", "-batch", "-")
+	ip.Stdin = strings.NewReader(strings.NewReplacer("DEVICE", device, "NET", network).Replace(`
+		link set DEVICE txqueuelen 10000 up
+		address add NET.1/32 dev DEVICE
+		address add NET.2/32 dev DEVICE
+		route add NET.130 dev DEVICE src NET.1 congctl cubic
+		route add NET.129 dev DEVICE src NET.2 congctl cubic
+	`))
+	ip.Stderr = os.Stderr
+	check(ip.Run())
+	return tun
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

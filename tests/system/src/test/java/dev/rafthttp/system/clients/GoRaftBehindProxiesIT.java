@@ -1,0 +1,95 @@
+package dev.rafthttp.system.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.ReverseProxy;
+import dev.rafthttp.testkit.ReverseProxy.Configuration;
+import dev.rafthttp.testkit.ReverseProxy.Program;
+import dev.rafthttp.testkit.WriteLoad;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The store of examples/go-raft, with nginx in its default configuration before each sidecar. */
+@Tag("network")
+class GoRaftBehindProxiesIT {
+    private static final int WRITES = 200;
+
+    private final Map<RaftMember, ReverseProxy> members = new LinkedHashMap<>();
+    private final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    @AfterEach
+    void close() {
+        members.keySet().forEach(RaftMember::close);
+        members.values().forEach(ReverseProxy::close);
+    }
+
+    @Test
+    void shouldElectAndKeepAcknowledgedWritesWhenTheLeaderIsKilled() throws Exception {
+        startMembers();
+        RaftMember first = members.keySet().iterator().next();
+        String killed = await("a leader").atMost(RaftMember.PATIENCE).until(first::leader, id -> !id.equals("0"));
+        List<RaftMember> survivors = members.keySet().stream()
+                .filter(member -> !member.id().equals(killed))
+                .toList();
+
+        WriteLoad load = WriteLoad.start(survivors.stream().map(this::client).toList(), Duration.ofMillis(10));
+        try (load) {
+            load.awaitMore(WRITES, RaftMember.PATIENCE);
+            members.keySet().stream()
+                    .filter(member -> !survivors.contains(member))
+                    .forEach(RaftMember::close);
+            load.awaitMore(WRITES, RaftMember.PATIENCE);
+        }
+
+        for (RaftMember survivor : survivors) {
+            assertThat(survivor.leader()).isNotEqualTo(killed);
+            assertThat(acknowledged)
+                    .allSatisfy(number ->
+                            assertThat(survivor.get("GET", "/kv/" + number, "")).isEqualTo("value-" + number));
+        }
+        System.out.printf(
+                "%d writes acknowledged and kept, %d refused, longest gap %d ms%n",
+                load.acknowledged(), load.refused(), load.longestGap().toMillis());
+    }
+
+    private void startMembers() throws Exception {
+        Path program = new GoRaftIT().build(folder);
+        for (String id : List.of("1", "2", "3")) {
+            RaftMember member = new RaftMember(id, folder);
+            members.put(member, new ReverseProxy(Program.NGINX, Configuration.DEFAULT, member.peers(), folder));
+        }
+        String urls = members.entrySet().stream()
+                .map(each -> each.getKey().id() + "=" + each.getValue().url())
+                .collect(Collectors.joining(","));
+        for (Map.Entry<RaftMember, ReverseProxy> each : members.entrySet()) {
+            each.getKey().startSidecar(each.getValue().url());
+            each.getKey().startNode(program, urls);
+        }
+    }
+
+    private WriteLoad.Client client(RaftMember member) {
+        return number -> {
+            int status = member.ask("PUT", "/kv/" + number, "value-" + number).statusCode();
+            if (status != 200) {
+                throw new IOException(member + " responded with " + status);
+            }
+            acknowledged.add(number);
+        };
+    }
+}
