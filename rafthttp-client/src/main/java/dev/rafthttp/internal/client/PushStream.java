@@ -118,6 +118,8 @@ final class PushStream implements DialledStream, StreamSink {
         if (HttpStatus.isInterim(response.getStatus())) {
             return;
         }
+        // A quick response may end the request before Jetty reports its commit.
+        isSent = true;
         if (response.getHeaders().contains(Protocol.CLUSTER_ID)) {
             hasMemberResponded = true;
         }
