@@ -163,7 +163,8 @@ class DistributionIT {
         assertThat(result).isEqualTo(new Result(0, "", ""));
         assertThat(loaded)
                 .content()
-                .containsPattern("dev\\.rafthttp\\.codec\\.MessageDecoder source: shared objects file \\(top\\)");
+                .containsPattern(
+                        "dev\\.rafthttp\\.internal\\.codec\\.MessageDecoder source: shared objects file \\(top\\)");
 
         Files.delete(archive);
         Files.writeString(archive, "of another Java");

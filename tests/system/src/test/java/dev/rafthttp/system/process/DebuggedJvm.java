@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class DebuggedJvm implements AutoCloseable {
     private static final String PACKAGE = "dev.rafthttp.";
-    private static final String BUDGET = PACKAGE + "codec.MemoryBudget";
+    private static final String BUDGET = PACKAGE + "internal.codec.MemoryBudget";
     private static final String ERROR = "java.lang.OutOfMemoryError";
     private static final long START_MILLIS = 120_000;
 
@@ -115,7 +115,7 @@ public final class DebuggedJvm implements AutoCloseable {
     /**
      * The next call of a method throws an OutOfMemoryError, and no later one.
      *
-     * @param method without {@code dev.rafthttp.}, as in {@code codec.DecodedSize.of}. Its class must have been loaded
+     * @param method without {@code dev.rafthttp.}, as in {@code internal.codec.DecodedSize.of}. Its class must have been loaded
      */
     public void failAt(String method) {
         int dot = method.lastIndexOf('.');

@@ -115,17 +115,17 @@ class OutOfMemoryIT {
         byte[] stream = chunk(Sidecars.frame(fromPeer(MessageType.MsgVote).build()));
         byte[] snapshot = snapshot(fromPeer(MessageType.MsgSnap));
         return Stream.of(
-                Endpoint.get(PEERS, "/raft/probing", "server.MemberEndpoints.probing"),
-                Endpoint.get(PEERS, "/version", "server.MemberEndpoints.version"),
-                Endpoint.get(PEERS, "/members", "server.MemberEndpoints.members"),
-                Endpoint.get(PEERS, "/downgrade/enabled", "server.MemberEndpoints.downgradeEnabled"),
-                Endpoint.of(PEERS, "POST /raft" + FROM_PEER, vote, "codec.DecodedSize.of", 204),
-                Endpoint.of(PEERS, "POST /raft/snapshot" + FROM_PEER, snapshot, "codec.DecodedSize.of", 204),
+                Endpoint.get(PEERS, "/raft/probing", "internal.server.MemberEndpoints.probing"),
+                Endpoint.get(PEERS, "/version", "internal.server.MemberEndpoints.version"),
+                Endpoint.get(PEERS, "/members", "internal.server.MemberEndpoints.members"),
+                Endpoint.get(PEERS, "/downgrade/enabled", "internal.server.MemberEndpoints.downgradeEnabled"),
+                Endpoint.of(PEERS, "POST /raft" + FROM_PEER, vote, "internal.codec.DecodedSize.of", 204),
+                Endpoint.of(PEERS, "POST /raft/snapshot" + FROM_PEER, snapshot, "internal.codec.DecodedSize.of", 204),
                 Endpoint.of(
                                 PEERS,
                                 "POST /raft/stream/message" + FROM_PEER + "\nTransfer-Encoding: chunked",
                                 stream,
-                                "codec.DecodedSize.of",
+                                "internal.codec.DecodedSize.of",
                                 200)
                         .lasting());
     }
@@ -151,7 +151,7 @@ class OutOfMemoryIT {
         byte[] json = "{\"type\": \"MsgHeartbeat\", \"from\": \"10\", \"to\": \"11\"}".getBytes(StandardCharsets.UTF_8);
         byte[] noJson = "{\"type\": ]}".getBytes(StandardCharsets.UTF_8);
         return Stream.of(
-                Endpoint.of(NODE, "POST /v1/messages" + OCTETS, frame, "codec.DecodedSize.of", 200),
+                Endpoint.of(NODE, "POST /v1/messages" + OCTETS, frame, "internal.codec.DecodedSize.of", 200),
                 Endpoint.of(NODE, "POST /v1/messages" + JSON, json, "admin.json.MessageJson.parse", 200),
                 Endpoint.of(NODE, "POST /v1/messages" + JSON, noJson, "admin.http.RefusedBody.respond", 400),
                 Endpoint.get(NODE, "/v1/messages", "sidecar.messages.FrameBatch.add")
@@ -166,7 +166,7 @@ class OutOfMemoryIT {
         byte[] snapshot = snapshot(toPeer(MessageType.MsgSnap));
         String database = "/v1/snapshots/7-1200";
         return Stream.of(
-                Endpoint.of(NODE, "POST /v1/snapshots" + OCTETS, snapshot, "codec.DecodedSize.of", 502),
+                Endpoint.of(NODE, "POST /v1/snapshots" + OCTETS, snapshot, "internal.codec.DecodedSize.of", 502),
                 Endpoint.of(
                         NODE, "POST /v1/snapshots" + OCTETS, snapshot, "sidecar.snapshots.PostedSnapshot.sending", 502),
                 Endpoint.get(NODE, database, "sidecar.snapshots.OpenSnapshotData.open"),

@@ -91,7 +91,7 @@ class RelayOutOfMemoryIT {
                 .build()
                 .toByteArray();
         return Stream.of(
-                Endpoint.of(FRONTEND, "POST /raft" + FROM_PEER, vote, "codec.DecodedSize.of", 200),
+                Endpoint.of(FRONTEND, "POST /raft" + FROM_PEER, vote, "internal.codec.DecodedSize.of", 200),
                 Endpoint.of(
                         FRONTEND,
                         "POST /raft/snapshot" + FROM_PEER,
@@ -107,7 +107,7 @@ class RelayOutOfMemoryIT {
                         FRONTEND,
                         "GET /raft/stream/message/d" + FROM_PEER,
                         new byte[0],
-                        "server.ClusterGuard.checkCluster",
+                        "internal.server.ClusterGuard.checkCluster",
                         404));
     }
 
