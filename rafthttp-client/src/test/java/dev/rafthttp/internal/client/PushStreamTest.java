@@ -63,6 +63,7 @@ class PushStreamTest {
                                     "Content-Type: application/octet-stream",
                                     "Expect: 100-continue",
                                     "X-Rafthttp-Extensions: full-acks",
+                                    "X-Rafthttp-Dial: " + (request.equals(STREAM_MSGAPP) ? 1 : 2),
                                     "X-Server-From: a1",
                                     "X-Server-Version: 3.6.0",
                                     "X-Min-Cluster-Version: 3.0.0",

@@ -285,4 +285,15 @@ class StreamDialerTest {
 
         assertThat(third.isFinished).isEqualTo(isRenewed);
     }
+
+    @Test
+    void shouldWaitLongerForTheNextDialWhenThePeerHasEndedAStreamProperly() {
+        accept(true);
+        endTrial(Passage.DELAYED);
+
+        bench.pass(3_000);
+
+        assertThat(dials).hasSize(2);
+        assertThat(bench.raft.unreachable()).isEmpty();
+    }
 }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /raft/stream/echo}. */
 class EchoTest {
@@ -97,6 +98,18 @@ class EchoTest {
                     .bytes());
 
             assertThat(peer.readHead().headers().get("x-rafthttp-proxied")).isEqualTo(proxied);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Protocol.ECHO_PATH, Protocol.PUSH_MESSAGE_PATH})
+    void shouldSendNoContinueWhenTheRequestMayHavePassedHaproxy(String path) throws IOException {
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            peer.send(Request.stream(path).with("x-rafthttp-instance", "a").bytes());
+
+            Head first = peer.readHead();
+            assertThat(first.status()).isEqualTo(200);
+            assertThat(first.headers()).containsEntry("transfer-encoding", "chunked");
         }
     }
 }
