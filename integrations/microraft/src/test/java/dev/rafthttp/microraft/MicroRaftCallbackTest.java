@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
-import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
@@ -26,7 +25,7 @@ class MicroRaftCallbackTest {
 
     private final MicroRaftMessages random = new MicroRaftMessages(1);
     private final RaftpbMapping mapping =
-            new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), new TextOperations());
+            new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
     /** The one that the node leads. */
     private int term;
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
-import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import io.microraft.model.impl.DefaultRaftModelFactory;
@@ -25,7 +24,7 @@ class MicroRaftTransportTest {
 
     private final MicroRaftMessages random = new MicroRaftMessages(1);
     private final RaftpbMapping mapping =
-            new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), new TextOperations());
+            new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
     private final List<Message> sent = new ArrayList<>();
     private final Set<MemberId> reachable = new HashSet<>();
     private final MicroRaftTransport transport = new MicroRaftTransport(mapping, recording());

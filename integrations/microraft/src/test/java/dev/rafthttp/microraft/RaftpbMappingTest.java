@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
-import dev.rafthttp.microraft.fixture.TextOperations;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
@@ -38,7 +37,7 @@ class RaftpbMappingTest {
     private final RaftpbMapping mapping = mappingOf(MicroRaftMessages.GROUP);
 
     private static RaftpbMapping mappingOf(Object group) {
-        return new RaftpbMapping(group, new DefaultRaftModelFactory(), new TextOperations());
+        return new RaftpbMapping(group, new DefaultRaftModelFactory(), OperationCodec.strings());
     }
 
     static Stream<Class<? extends RaftMessage>> messageClasses() {

@@ -3,8 +3,8 @@ package dev.rafthttp.kvstore.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
-import dev.rafthttp.microraft.fixture.TextOperations;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.LogEntry;
@@ -25,7 +25,7 @@ class DiskFormatTest {
     private final MicroRaftMessages random = new MicroRaftMessages(seed);
     private final Random numbers = new Random(seed);
     private final RaftModelFactory models = new DefaultRaftModelFactory();
-    private final DiskFormat format = new DiskFormat(new ClusterId(1), models, new TextOperations());
+    private final DiskFormat format = new DiskFormat(new ClusterId(1), models, OperationCodec.strings());
 
     @Test
     void shouldGiveBackAnEqualEntryWhenItIsWrittenAndRead() throws IOException {

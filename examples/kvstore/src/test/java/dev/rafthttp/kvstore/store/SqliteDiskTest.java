@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.microraft.fixture.TextOperations;
+import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.model.log.LogEntry;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
@@ -141,7 +141,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     private SqliteDisk open(Path data, ClusterId cluster, MemberId member) {
-        SqliteDisk disk = SqliteDisk.open(data, cluster, member, models, new TextOperations(), failures::add);
+        SqliteDisk disk = SqliteDisk.open(data, cluster, member, models, OperationCodec.strings(), failures::add);
         disks.add(disk);
         return disk;
     }
