@@ -108,7 +108,7 @@ public record PeerStatus(
             long failures) {}
 
     /**
-     * How long messages to a peer take, compared with what is usual for it. This is judged twice per second.
+     * How long messages to a peer take, compared with what is usual for it. This is evaluated twice per second.
      *
      * @param slow whether the peer is slow. It becomes slow when the score reaches 1, and is well again when the score is
      *     below 0.5

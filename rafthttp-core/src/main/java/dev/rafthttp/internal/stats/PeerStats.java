@@ -512,7 +512,7 @@ public class PeerStats {
         }
     }
 
-    /** Judges whether the peer is slow, and reports a change. To be called several times per second. */
+    /** Decides whether the peer is slow, and reports a change. To be called several times per second. */
     public void evaluate() {
         delay.evaluate(clock.nanoTime()).filter(changed -> !closed).ifPresent(this::slowness);
     }
@@ -591,7 +591,7 @@ public class PeerStats {
         return follower.status();
     }
 
-    /** How long messages to the peer take; empty before the first judgement. */
+    /** How long messages to the peer take; empty before the first evaluation. */
     public Optional<LinkStatus> link() {
         return delay.status();
     }

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges whether a peer is slow: whether messages to it take much longer than usual, or are lost again and again.
+ * Decides whether a peer is slow: whether messages to it take much longer than usual, or are lost again and again.
  *
  * <ul>
  *   <li><b>The delay</b> is the median of the last round trips on the slowest lane, plus the median of how long the
@@ -54,7 +54,7 @@ final class SlowPeerDetector {
         private final DurationWindow roundTrips;
         private final DurationWindow waits = new DurationWindow(KEPT);
 
-        /** The longest time that a message has waited since the last judgement. */
+        /** The longest time that a message has waited since the last evaluation. */
         private long longestWait;
 
         Measured(Lane lane) {
@@ -122,7 +122,7 @@ final class SlowPeerDetector {
         }
     }
 
-    /** Judges anew, at most once per link heartbeat interval. Returns the judgement if the peer became slow or well by it. */
+    /** Evaluates anew, at most once per link heartbeat interval. Returns the result if the peer became slow or well by it. */
     synchronized Optional<LinkStatus> evaluate(long nowNanos) {
         if (nowNanos - evaluatedNanos < intervalNanos) {
             return Optional.empty();
@@ -131,7 +131,7 @@ final class SlowPeerDetector {
         boolean isMeasured = measure(nowNanos);
         int recentlyLost = recentlyLost(nowNanos);
         if (!isMeasured && recentlyLost == 0) {
-            // There is no stream, or it is new. The last judgement stands.
+            // There is no stream, or it is new. The last evaluation stands.
             return Optional.empty();
         }
         double longer = (double) (delay - usual.nanos()) / limitNanos;
@@ -172,7 +172,7 @@ final class SlowPeerDetector {
         return recent;
     }
 
-    /** The last judgement; empty before the first. */
+    /** The last evaluation; empty before the first. */
     synchronized Optional<LinkStatus> status() {
         return Optional.ofNullable(status);
     }

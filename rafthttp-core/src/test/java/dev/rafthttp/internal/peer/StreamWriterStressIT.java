@@ -65,7 +65,7 @@ class StreamWriterStressIT {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final ExecutorService network = Executors.newFixedThreadPool(2);
     private final SystemScheduler scheduler = new SystemScheduler("stress-scheduler");
-    private final Ledger stats = new Ledger(scheduler);
+    private final CountingStats stats = new CountingStats(scheduler);
     private final SendQueue queue = new SendQueue(4096, 64 << 20, true);
     private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
     private final StreamWriter writer = new StreamWriter(
@@ -219,7 +219,7 @@ class StreamWriterStressIT {
     }
 
     /** Records the fate of each message, and everything that is wrong. */
-    private static final class Ledger extends PeerStats {
+    private static final class CountingStats extends PeerStats {
         private final AtomicIntegerArray fates = new AtomicIntegerArray(SENDERS * MESSAGES_A_SENDER);
         private final AtomicIntegerArray counts = new AtomicIntegerArray(Fate.values().length);
         private final Queue<String> violations = new ConcurrentLinkedQueue<>();
@@ -228,7 +228,7 @@ class StreamWriterStressIT {
         // Guarded by this.
         private final int[][] lastWritten = new int[SENDERS][MessageClass.values().length];
 
-        Ledger(Scheduler scheduler) {
+        CountingStats(Scheduler scheduler) {
             super(
                     TransportConfig.builder(new MemberId(1), new ClusterId(1)).build(),
                     new MemberId(2),

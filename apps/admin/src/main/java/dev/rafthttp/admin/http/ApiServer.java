@@ -133,9 +133,9 @@ public final class ApiServer implements AutoCloseable {
         jetty = new Server(threads);
         jetty.setErrorHandler(new JsonErrors());
         requests = new GracefulHandler(new ErrorGuard(errors, api));
-        ConnectionLimiter visitors = new ConnectionLimiter(ClientQuota.limits(connections), System::nanoTime);
-        RefusalLog.addTo(jetty, visitors);
-        jetty.setHandler(visitors.before(request -> false, requests));
+        ConnectionLimiter limiter = new ConnectionLimiter(ClientQuota.limits(connections), System::nanoTime);
+        RefusalLog.addTo(jetty, limiter);
+        jetty.setHandler(limiter.before(request -> false, requests));
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
@@ -148,7 +148,7 @@ public final class ApiServer implements AutoCloseable {
             listener = tcp(http1);
         }
         for (Connector connector : jetty.getConnectors()) {
-            visitors.addTo((AbstractConnector) connector);
+            limiter.addTo((AbstractConnector) connector);
         }
         this.tls = tls.map(files -> speakTls(files, threads));
     }

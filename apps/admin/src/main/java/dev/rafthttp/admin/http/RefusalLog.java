@@ -35,15 +35,15 @@ public final class RefusalLog {
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
     private final LogLimiter others = new LogLimiter(System::nanoTime);
 
-    private final ConnectionLimiter visitors;
+    private final ConnectionLimiter limiter;
 
-    private RefusalLog(ConnectionLimiter visitors) {
-        this.visitors = visitors;
+    private RefusalLog(ConnectionLimiter limiter) {
+        this.limiter = limiter;
     }
 
     /** Gives a server such a log. To be called before the server starts. */
-    static void addTo(Server server, ConnectionLimiter visitors) {
-        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(visitors));
+    static void addTo(Server server, ConnectionLimiter limiter) {
+        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(limiter));
     }
 
     /** Counts and logs a refused request, if its server has such a log. */
@@ -71,7 +71,7 @@ public final class RefusalLog {
     /** How many connections the server of a request has closed because of its limits, by reason. */
     public static Map<String, Long> connections(Request request) {
         RefusalLog log = of(request);
-        return log == null ? Map.of() : log.visitors.refused();
+        return log == null ? Map.of() : log.limiter.refused();
     }
 
     private static @Nullable RefusalLog of(Request request) {
