@@ -18,7 +18,11 @@ public record DialNumber(String instance, long number) {
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
-    /** @param header gives a header of the request by its name; null if there is none */
+    /**
+     * Reads the number of a request's dial; {@link #NONE} if it has none.
+     *
+     * @param header gives a header of the request by its name; null if there is none
+     */
     public static DialNumber of(Function<String, @Nullable String> header) {
         String instance = header.apply(Protocol.INSTANCE);
         String number = header.apply(Protocol.DIAL);
