@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Two sidecars that speak TLS to each other. */
-class SidecarTlsTest extends SidecarFixture {
+class SidecarTlsIT extends SidecarFixture {
     private final TestCa ca = new TestCa("ca");
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);

@@ -54,7 +54,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code POST /v1/snapshots}, over HTTP, before a transport that does what a test says. */
-class SnapshotsApiTest {
+class SnapshotsApiIT {
     private static final MemberId A = MemberId.parse("a");
     private static final MemberId B = MemberId.parse("b");
 

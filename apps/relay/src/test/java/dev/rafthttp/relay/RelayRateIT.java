@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The limits for unauthenticated clients do not hold up what members send. */
-class RelayRateTest {
+class RelayRateIT {
     private static final byte[] NO_BODY = {};
 
     /** Four connections of unauthenticated clients. The rate is so low that it does not recover within a test. */

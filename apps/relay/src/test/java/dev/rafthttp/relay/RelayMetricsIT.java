@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code GET /metrics} of a relay, in front of member a. Member b comes and goes. */
-class RelayMetricsTest extends RelayFixture {
+class RelayMetricsIT extends RelayFixture {
     private String metrics() throws IOException, InterruptedException {
         return HttpClient.newHttpClient()
                 .send(

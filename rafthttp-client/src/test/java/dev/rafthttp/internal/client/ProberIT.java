@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ProberTest extends DialFixture {
-    ProberTest() throws IOException {
+class ProberIT extends DialFixture {
+    ProberIT() throws IOException {
         super(Prober.class);
     }
 

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stream of etcd's dialect that the peer does not let us read, and the dials after it. */
-class PullRefusalTest extends DialFixture {
-    PullRefusalTest() throws IOException {
+class PullRefusalIT extends DialFixture {
+    PullRefusalIT() throws IOException {
         super(DIALER);
     }
 

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A relay between two members of etcd's dialect, where everybody asks everybody for a certificate. */
-class RelayTlsTest {
+class RelayTlsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final TestCa ca = new TestCa("ca");
