@@ -30,6 +30,7 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
     private final MessageRules rules;
     private final ProposalQueue proposals;
     private volatile boolean paused;
+    private volatile boolean closed;
 
     /**
      * @param callback the Raft node
@@ -52,8 +53,10 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      */
     @Override
     public @Nullable CompletionStage<Void> take(Lane lane, Message m) {
-        if (paused) {
-            stats.droppedReceived(lane, m, DropReason.PAUSED);
+        // The streams are closed later, in the mailbox. By then a successor of this peer may have delivered newer
+        // messages.
+        if (closed || paused) {
+            stats.droppedReceived(lane, m, closed ? DropReason.CLOSED : DropReason.PAUSED);
             return null;
         }
         DropReason refused = rules.checkReceived(m, peer, lane);
@@ -182,8 +185,9 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
         return "inbox of peer " + peer + ", " + proposals + (paused ? ", paused" : "");
     }
 
-    /** Drops the proposals that wait for Raft. */
+    /** Drops the proposals that wait for Raft, and whatever streams still bring. */
     public void close() {
+        closed = true;
         proposals.close();
     }
 }

@@ -187,6 +187,21 @@ class PeerReceiveTest {
     }
 
     @Test
+    void shouldGiveRaftNothingWhenThePeerIsClosedAndItsStreamNotYet() {
+        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+
+        // The mailbox is busy with this event, so the stream is closed only after it.
+        bench.peer.mailbox().execute(() -> {
+            bench.peer.close();
+            receiver.receive(frames(heartbeat(1)));
+        });
+        bench.settle();
+
+        assertThat(bench.processed()).isEmpty();
+        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 1L));
+    }
+
+    @Test
     void shouldAcknowledgeNothingOfWhatIsDroppedWhilePaused() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
         bench.peer.setPaused(true);
