@@ -67,6 +67,9 @@ final class Network {
     /** The streams of batches that are open at their senders. */
     private final Set<DialledStream> batches = new HashSet<>();
 
+    /** The posts of batches that began in a partition. Their streams are dead, and do not know it yet. */
+    private final List<Socket> silencedPosts = new ArrayList<>();
+
     private long distance;
     private boolean losesPosts;
     private long partitionEnd;
@@ -104,6 +107,10 @@ final class Network {
     /** How many ends of streams are open, if a stream of batches has two. */
     int openEnds() {
         return sockets().size() + 2 * batches.size();
+    }
+
+    boolean hasSilencedPosts() {
+        return silencedPosts.stream().anyMatch(Socket::isOpen);
     }
 
     /** Nothing reaches a member or leaves it for some time. Its connections never recover. */
@@ -400,6 +407,9 @@ final class Network {
             }
             Socket near = connect(client, peer.id(), far -> serve(far, batch, outcome));
             near.onClose(cause -> outcome.failed(new PeerUnreachableException("no response: " + cause)));
+            if (!near.isHealthy()) {
+                silencedPosts.add(near);
+            }
             if (losesPosts && world.chance(15)) {
                 // Before or after the batch has arrived.
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);

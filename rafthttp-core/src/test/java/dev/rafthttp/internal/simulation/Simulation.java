@@ -347,6 +347,7 @@ final class Simulation {
         int size = members.size();
         return network.openEnds() == 4 * size * (size - 1)
                 && network.sockets().stream().allMatch(Socket::isHealthy)
+                && !network.hasSilencedPosts()
                 && members.stream().flatMap(member -> member.links().stream()).allMatch(Link::isIdle);
     }
 
