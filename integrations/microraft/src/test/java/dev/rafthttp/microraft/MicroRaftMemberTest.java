@@ -14,6 +14,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.MembershipChangeMode;
+import io.microraft.Ordered;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
@@ -27,6 +28,7 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.NopRaftStore;
 import io.microraft.persistence.RestoredRaftState;
+import io.microraft.report.RaftGroupMembers;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -56,7 +58,7 @@ class MicroRaftMemberTest {
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
     private static final RaftpbMapping MAPPING = new RaftpbMapping(CLUSTER, MODELS, OperationCodec.strings());
     private static final RaftConfig CONFIG = RaftConfig.newBuilder()
-            .setLeaderElectionTimeoutMillis(200)
+            .setLeaderElectionTimeoutMillis(500)
             .setLeaderHeartbeatPeriodSecs(1)
             .setLeaderHeartbeatTimeoutSecs(2)
             .setCommitCountToTakeSnapshot(50)
@@ -189,9 +191,20 @@ class MicroRaftMemberTest {
                 .orElseThrow();
     }
 
+    /** A change whose leader is deposed fails, and may be committed all the same. MicroRaft refuses to repeat it then. */
     private void change(MemberEndpoint member, MembershipChangeMode mode) {
-        onLeader(leader -> leader.changeMembership(
-                member, mode, leader.getCommittedMembers().getLogIndex()));
+        onLeader(leader -> {
+            RaftGroupMembers members = leader.getCommittedMembers();
+            boolean isDone = switch (mode) {
+                case ADD_LEARNER -> members.getMembers().contains(member);
+                case ADD_OR_PROMOTE_TO_FOLLOWER -> members.getVotingMembers().contains(member);
+                case REMOVE_MEMBER -> !members.getMembers().contains(member);
+            };
+            return isDone
+                    ? CompletableFuture.completedFuture(members)
+                    : leader.changeMembership(member, mode, members.getLogIndex())
+                            .thenApply(Ordered::getResult);
+        });
     }
 
     private void lead(int id) {
