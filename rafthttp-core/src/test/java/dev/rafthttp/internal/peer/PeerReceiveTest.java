@@ -190,6 +190,7 @@ class PeerReceiveTest {
     void shouldGiveRaftNothingWhenThePeerIsClosedAndItsStreamNotYet() {
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
 
+        receiver.receive(frames());
         // The mailbox is busy with this event, so the stream is closed only after it.
         bench.peer.mailbox().execute(() -> {
             bench.peer.close();
