@@ -25,6 +25,9 @@ module dev.rafthttp.core {
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
             dev.rafthttp.server;
+    exports dev.rafthttp.internal.snapshot to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.stats to
             dev.rafthttp.client,
             dev.rafthttp.server;

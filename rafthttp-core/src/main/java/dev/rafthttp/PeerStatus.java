@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param follower the latencies of MsgApp to it
  * @param link how long messages to it take; empty before enough has been measured
  * @param probe the result of the last probe; empty before the first
+ * @param snapshots those with data that are being sent to it or received from it, the oldest first
  */
 public record PeerStatus(
         MemberId id,
@@ -35,7 +36,8 @@ public record PeerStatus(
         long impersonated,
         FollowerStatus follower,
         Optional<LinkStatus> link,
-        Optional<ProbeStatus> probe) {
+        Optional<ProbeStatus> probe,
+        List<SnapshotProgress> snapshots) {
 
     /**
      * The status of a lane, with counts of its messages. {@code sent} is the sum of {@code delivered}, {@code inDoubt},

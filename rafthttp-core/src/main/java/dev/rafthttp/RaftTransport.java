@@ -4,6 +4,8 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -44,30 +46,59 @@ public interface RaftTransport extends AutoCloseable {
     void send(List<Message> messages);
 
     /**
-     * Sends a snapshot with its data, on a connection of its own; etcd's {@code SendSnapshot}. Does not block.
-     * Threads of the transport read the snapshot data, as fast as the peer takes it, into one buffer of 64 KiB.
+     * Sends a snapshot with its data, on connections of its own; etcd's {@code SendSnapshot}. Does not block. It waits in a queue while
+     * the configured number of snapshots is being sent, and keeps to the {@linkplain #setSnapshotRate rate limit}.
+     *
+     * <p>To a peer of {@link Dialect#PUSH} it goes as a resumable upload: in parts with checksums, and after any failure from the last
+     * byte that the peer has stored. That holds too if the same data is sent again later under the same term and index, also by
+     * another process of this member. To any other peer it goes as etcd's single request.
      *
      * <p>The result is reported with {@link RaftCallback#reportSnapshot}, exactly once. A failure is also reported with
      * {@link RaftCallback#reportUnreachable}. The snapshot fails in these cases:
      *
      * <ul>
-     *   <li>the peer refuses it, or makes no progress for the configured snapshot timeout;
-     *   <li>the peer is unknown, paused or removed, or too many snapshots are already being sent to it;
-     *   <li>the transport is closed.
+     *   <li>the peer cannot be reached at first, refuses it, or makes no progress for the configured snapshot timeout;
+     *   <li>the peer is unknown, paused or removed, or eight snapshots to it are already queued or being sent;
+     *   <li>the data cannot be read, or the transport is closed.
      * </ul>
      *
      * @param message a MsgSnap to the member in its {@code to} field
-     * @param data read by one thread at a time, and always closed. It may be closed while a read blocks; the read
-     *     should then end. The snapshot fails if the snapshot data cannot be read, or does not have {@code size} bytes. A
-     *     data that arrives over a network can be an {@link AsyncSnapshotData}, for which no thread waits
-     * @param size the size of the snapshot data in bytes, or -1 if it is unknown
+     * @param data read from position 0 to its present size, by one thread at a time, and always closed. It must not change meanwhile
      * @return completed when the peer has stored the snapshot data and its Raft has taken the message, or exceptionally with
      *     a {@link RaftTransportException}. In both cases {@code data} has been closed. Completed on one of the
      *     transport's threads
-     * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1. {@code data}
-     *     is then not closed
+     * @throws IllegalArgumentException if the message has another type. {@code data} is then not closed
+     */
+    CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data);
+
+    /**
+     * Sends a snapshot whose data is a file, as {@link #sendSnapshot(Message, SeekableByteChannel)} does. The file is opened before
+     * this method returns, so on POSIX systems it may be deleted afterwards.
+     */
+    CompletionStage<Void> sendSnapshot(Message message, Path data);
+
+    /**
+     * Sends a snapshot whose data can be read only once, as {@link #sendSnapshot(Message, SeekableByteChannel)} does. It is resumed in
+     * the same way, but cannot begin again: if the peer loses what it had stored, or has other data under the same term and index,
+     * the snapshot fails, and the next one begins at byte 0.
+     *
+     * @param data it may be closed while a read blocks; the read should then end. The snapshot fails if the data does not have
+     *     {@code size} bytes. Data that arrives over a network can be an {@link AsyncSnapshotData}, for which no thread waits
+     * @param size in bytes, or -1 if it is unknown. The peer can then not tell in advance whether it fits on its disk
+     * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1
      */
     CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
+
+    /**
+     * Limits the bytes per second of all snapshots that this transport sends, together. It applies at once, also to those under way.
+     *
+     * @param bytesPerSecond 32 KiB or more; 0 for no limit
+     * @throws IllegalArgumentException if it is out of that range
+     */
+    void setSnapshotRate(long bytesPerSecond);
+
+    /** The present limit for snapshots in bytes per second; 0 if there is none. */
+    long snapshotRate();
 
     /**
      * Adds a peer with the configured dialect, and begins to dial it. Does nothing if the peer has already been added.

@@ -21,13 +21,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Keeps each data in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
+ * Keeps the data of each snapshot in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
  *
- * <p>snapshot data is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
- * is whole. A later one of the same term and index replaces it; whoever reads the earlier goes on reading that. Nothing is
- * removed but by {@link #delete}.
+ * <p>Data is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
+ * is whole. A later one of the same term and index replaces it; whoever reads the earlier goes on reading that. No complete
+ * file is removed but by {@link #delete}.
  *
- * <p>Databases do not fill the disk, which Raft's log may need: those that would take the last part of it, or go beyond a
+ * <p>Snapshots do not fill the disk, which Raft's log may need: those that would take the last part of it, or go beyond a
  * quota of the folder, are refused.
  */
 public final class FileSnapshotStore implements SnapshotStore {
@@ -38,6 +38,9 @@ public final class FileSnapshotStore implements SnapshotStore {
 
     /** How much is written before the free space is looked at again. */
     private static final long BETWEEN_LOOKS = 4 << 20;
+
+    /** How much is written between two syncs, so that little is left for the end. */
+    private static final long BETWEEN_SYNCS = 64 << 20;
 
     /** What stays free on the disk: a twentieth, or this. */
     private static final long MOST_KEPT_FREE = 1 << 30;
@@ -55,7 +58,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     /**
      * Makes the folder if there is none, and removes from it what a crash left half received.
      *
-     * @param maxBytes of all databases in the folder together, give or take a few MiB for each that is being received
+     * @param maxBytes of all files in the folder together, give or take a few MiB for each that is being received
      * @throws UncheckedIOException if the folder cannot be made, read or cleaned
      */
     public FileSnapshotStore(Path folder, long maxBytes) {
@@ -97,19 +100,35 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
+    /** Renames a file of this folder, and copies any other. */
+    @Override
+    public void save(long term, long index, Path data) throws IOException {
+        if (folder.equals(data.getParent())) {
+            SafeFiles.rename(data, path(term, index));
+        } else {
+            SnapshotStore.super.save(term, index, data);
+        }
+    }
+
     private long write(Path file, InputStream data) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         long bytes = 0;
         long nextLook = 0;
+        long synced = 0;
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
             for (int read = data.read(buffer); read >= 0; read = data.read(buffer)) {
                 if (bytes >= nextLook) {
                     checkFits();
+
                     nextLook = bytes + BETWEEN_LOOKS;
                 }
                 ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read);
                 while (piece.hasRemaining()) {
                     bytes += out.write(piece);
+                }
+                if (bytes - synced >= BETWEEN_SYNCS) {
+                    out.force(false);
+                    synced = bytes;
                 }
             }
             out.force(true);
@@ -219,6 +238,11 @@ public final class FileSnapshotStore implements SnapshotStore {
             }
         }
         return all;
+    }
+
+    /** The folder, by its real path. The transport also keeps the files {@code upload-*} of unfinished snapshots there. */
+    public Path folder() {
+        return folder;
     }
 
     /**

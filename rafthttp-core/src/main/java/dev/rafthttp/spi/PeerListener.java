@@ -5,6 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.function.Supplier;
 
@@ -127,6 +128,12 @@ public interface PeerListener {
      * @param bytes how many arrived
      */
     default void snapshotReceiveFailed(long bytes) {}
+
+    /** A snapshot is still under way, in either direction. Called at most once per second for each. */
+    default void snapshotProgress(SnapshotProgress progress) {}
+
+    /** The transfer of a snapshot was interrupted, and goes on. */
+    default void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {}
 
     /** A link heartbeat or probe was answered after this many nanoseconds. */
     default void roundTrip(Lane lane, long nanos) {}

@@ -7,6 +7,8 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -43,6 +45,19 @@ public interface SnapshotReceiver {
      * @throws Exception if Raft did not take the message. The peer is told so, with status 500
      */
     CompletionStage<Void> receive(Message snapshot, InputStream data) throws Exception;
+
+    /**
+     * Takes one snapshot that came as a resumable upload, as {@link #receive(Message, InputStream)} does. Calls that method unless it
+     * is overridden. It may block for as long as it needs: the sender is told meanwhile that the receiver is at work.
+     *
+     * @param data a file that is complete, verified and synced. This method may move it; otherwise it is deleted when the stage is
+     *     completed
+     */
+    default CompletionStage<Void> receive(Message snapshot, Path data) throws Exception {
+        try (InputStream in = Files.newInputStream(data)) {
+            return receive(snapshot, in);
+        }
+    }
 
     /**
      * A receiver that stores the snapshot data and then gives the message to Raft, as etcd does. No other member can replace a

@@ -2,6 +2,8 @@ package dev.rafthttp.spi;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /**
  * Stores the snapshot data that come with snapshots; the role of etcd's {@code snap.Snapshotter}.
@@ -23,6 +25,17 @@ public interface SnapshotStore {
      * @throws IOException if reading or storing fails
      */
     long save(long term, long index, InputStream data) throws IOException;
+
+    /**
+     * Stores snapshot data that has been uploaded, as {@link #save(long, long, InputStream)} does. Copies it unless it is overridden.
+     *
+     * @param data a file that is complete, verified and synced. This method may move it; otherwise it is deleted later
+     */
+    default void save(long term, long index, Path data) throws IOException {
+        try (InputStream in = Files.newInputStream(data)) {
+            save(term, index, in);
+        }
+    }
 
     /**
      * Opens a stored file.

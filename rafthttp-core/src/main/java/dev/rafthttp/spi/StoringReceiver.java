@@ -7,6 +7,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,13 +25,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread. Guarded by its own lock, which is not held while snapshot data is stored.
  */
 final class StoringReceiver implements SnapshotReceiver {
-    /** Databases whose senders are remembered: more than arrive while Raft reads one of them. */
+    /** Snapshots whose senders are remembered: more than arrive while Raft reads one of them. */
     private static final int KEPT = 1024;
 
     private final SnapshotStore store;
     private final RaftCallback callback;
 
-    /** The senders of the last databases, in the order in which these came. */
+    /** The senders of the last snapshots, in the order in which these came. */
     private final Map<Place, Sender> senders = new LinkedHashMap<>();
 
     /** The senders of the data that is arriving. */
@@ -50,6 +51,19 @@ final class StoringReceiver implements SnapshotReceiver {
 
     @Override
     public CompletionStage<Void> receive(Message snapshot, InputStream data) throws Exception {
+        return receive(snapshot, claim -> store.save(claim.place.term, claim.place.index, checkedAtEnd(data, claim)));
+    }
+
+    @Override
+    public CompletionStage<Void> receive(Message snapshot, Path data) throws Exception {
+        return receive(snapshot, claim -> store.save(claim.place.term, claim.place.index, data));
+    }
+
+    private interface Saving {
+        void save(Claim claim) throws IOException;
+    }
+
+    private CompletionStage<Void> receive(Message snapshot, Saving saving) throws Exception {
         SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
         Place place = new Place(metadata.getTerm(), metadata.getIndex());
         Sender sender = new Sender(snapshot.getFrom(), snapshot.getTerm());
@@ -61,7 +75,7 @@ final class StoringReceiver implements SnapshotReceiver {
         begin(claim);
         boolean isFirst;
         try {
-            store.save(place.term, place.index, checkedAtEnd(data, claim));
+            saving.save(claim);
             isFirst = stored(claim);
         } catch (IOException e) {
             throw new SnapshotStoreException(e);

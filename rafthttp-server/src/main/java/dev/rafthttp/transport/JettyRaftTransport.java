@@ -14,6 +14,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStore;
 import dev.rafthttp.spi.TransportListener;
@@ -23,6 +24,8 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,10 +38,11 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RaftTransport} on Jetty.
@@ -121,8 +125,28 @@ public final class JettyRaftTransport implements RaftTransport {
     }
 
     @Override
+    public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
+        return transport.sendSnapshot(message, data);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Message message, Path data) {
+        return transport.sendSnapshot(message, data);
+    }
+
+    @Override
     public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
         return transport.sendSnapshot(message, data, size);
+    }
+
+    @Override
+    public void setSnapshotRate(long bytesPerSecond) {
+        transport.setSnapshotRate(bytesPerSecond);
+    }
+
+    @Override
+    public long snapshotRate() {
+        return transport.snapshotRate();
     }
 
     @Override
@@ -207,7 +231,8 @@ public final class JettyRaftTransport implements RaftTransport {
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<MemberId, List<URI>> peers = new LinkedHashMap<>();
         private final List<TransportListener> listeners = new ArrayList<>();
-        private Function<RaftCallback, SnapshotReceiver> snapshots = callback -> SnapshotReceiver.NONE;
+        private Consumer<ListeningTransport.Builder> snapshots = parts -> {};
+        private @Nullable FileSnapshotStore uploads;
         private StreamCoupler coupler = StreamCoupler.NONE;
         private long receiveBytes = HeapLimits.OF_JVM.receiveBytes();
 
@@ -238,15 +263,40 @@ public final class JettyRaftTransport implements RaftTransport {
             return this;
         }
 
-        /** Stores the data of received snapshots, and then gives their messages to Raft. Default: such snapshots are refused. */
+        /**
+         * Stores the data of received snapshots, and then gives their messages to Raft. Default: such snapshots are refused.
+         *
+         * @param store a {@link FileSnapshotStore} also takes resumable uploads. Any other needs {@link #snapshotUploads} for that
+         */
         public Builder snapshots(SnapshotStore store) {
-            snapshots = callback -> SnapshotReceiver.storing(store, callback);
+            snapshots = parts -> parts.snapshots(store);
             return this;
         }
 
-        /** Takes the snapshots that come with data, instead of {@link #snapshots}. */
+        /** Takes the snapshots that come with data, instead of {@link #snapshots}. Resumable uploads need {@link #snapshotUploads}. */
         public Builder snapshotReceiver(SnapshotReceiver receiver) {
-            snapshots = callback -> receiver;
+            snapshots = parts -> parts.snapshotReceiver(receiver);
+            return this;
+        }
+
+        /**
+         * Keeps resumable uploads in the folder of a store, and within its quota, until they are complete. Default: the store of
+         * {@link #snapshots} if that is a {@link FileSnapshotStore}; otherwise peers send each snapshot as one request.
+         */
+        public Builder snapshotUploads(FileSnapshotStore folder) {
+            uploads = Objects.requireNonNull(folder, "folder");
+            return this;
+        }
+
+        /** The first value of {@link RaftTransport#setSnapshotRate}: 32 KiB per second or more. Default 0, no limit. */
+        public Builder snapshotRate(long bytesPerSecond) {
+            config.snapshotRate(bytesPerSecond);
+            return this;
+        }
+
+        /** How many snapshots are sent at a time, to all peers together: 1 to 16. Further ones wait in order. Default 4. */
+        public Builder concurrentSnapshots(int count) {
+            config.concurrentSnapshots(count);
             return this;
         }
 
@@ -321,7 +371,7 @@ public final class JettyRaftTransport implements RaftTransport {
          * Runs all tasks on the user's executor, which the transport never shuts down. Default: a pool of up to 200 daemon threads.
          *
          * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The client and each
-         *     listening address keep a thread for their selector, and each snapshot holds one while it arrives
+         *     listening address keep a thread for their selector, and snapshots hold some while they are read and stored
          */
         public Builder executor(Executor executor) {
             config.executor(executor);
@@ -483,8 +533,9 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
-         * How long the exchange of a snapshot that is being sent may stand still: the snapshot data brings nothing, the peer takes
-         * nothing, or, once it has all, has not stored it yet. Default 30 s.
+         * How long a snapshot may make no progress, through all its retries: its data brings nothing, or the peer stores nothing. The
+         * total time has no limit. A peer that says that it is still syncing, or waits for its Raft, gets twenty times as long. A
+         * receiver keeps a silent upload open for this time, and its file for an hour. Default 30 s.
          */
         public Builder snapshotTimeout(Duration timeout) {
             config.snapshotTimeout(timeout);
@@ -522,8 +573,11 @@ public final class JettyRaftTransport implements RaftTransport {
                             config.build(), Objects.requireNonNull(callback, "callback"))
                     .listeners(listeners)
                     .coupler(coupler)
-                    .receiveBytes(receiveBytes)
-                    .snapshotReceiver(snapshots.apply(callback));
+                    .receiveBytes(receiveBytes);
+            snapshots.accept(parts);
+            if (uploads != null) {
+                parts.snapshotUploads(uploads);
+            }
             addresses.forEach(address -> parts.listen(address.getHostString(), address.getPort()));
             ListeningTransport transport = parts.build();
             try {

@@ -5,20 +5,20 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotTransfer;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.Request;
@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Jetty's threads call it. It ends exactly once, together with the exchange. A thread that ends the exchange early
  * first writes the cause to {@link #endCause}.
  */
-final class OutboundSnapshot extends BufferingResponseListener {
+final class OutboundSnapshot extends BufferingResponseListener implements SnapshotTransfer {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
     private final ClusterId cluster;
     private final MemberId peer;
     private final Message message;
     private final SnapshotDelivery delivery;
-    private final Consumer<OutboundSnapshot> ended;
+
     private final AbortableRequest request;
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
     private final SnapshotDataPump pump;
@@ -49,24 +49,23 @@ final class OutboundSnapshot extends BufferingResponseListener {
 
     /**
      * @param request complete, except for its body
-     * @param ended called when the exchange has ended
+     *
      */
     OutboundSnapshot(
-            ClusterId cluster,
+            PeerEnvironment environment,
             MemberId peer,
             Message message,
             InputStream data,
             long size,
             SnapshotDelivery delivery,
-            Executor executor,
-            Request request,
-            Consumer<OutboundSnapshot> ended) {
+            SnapshotScheduler pacing,
+            Request request) {
         super(MAX_RESPONSE_BYTES);
-        this.cluster = cluster;
+        this.cluster = environment.config().clusterId();
         this.peer = peer;
         this.message = message;
         this.delivery = delivery;
-        this.ended = ended;
+
         // WIRE: chunked even where the size is known, as etcd's is. So snapshot data of another size never looks
         // complete.
         this.request = new AbortableRequest(
@@ -76,17 +75,15 @@ final class OutboundSnapshot extends BufferingResponseListener {
                 size,
                 body,
                 delivery,
-                executor,
+                environment,
+                pacing,
                 cause -> end(new PeerUnreachableException(
                         "the snapshot to peer " + peer + " was not sent completely: " + cause.getMessage(), cause)));
     }
 
-    /**
-     * Begins to send.
-     *
-     * @return completed with the outcome, after the snapshot data was closed
-     */
-    CompletionStage<Void> send() {
+    @Override
+    public CompletionStage<Void> send() {
+        delivery.meter().resumed(0);
         request.send(this);
         pump.start(prefix());
         return outcome.minimalCompletionStage();
@@ -105,13 +102,9 @@ final class OutboundSnapshot extends BufferingResponseListener {
         return prefix.flip();
     }
 
-    /** Where it is sent. */
-    URI url() {
-        return delivery.url();
-    }
-
-    /** Ends the exchange at once, unless it has ended. The peer then sees an incomplete body, and stores nothing. */
-    void end(RaftTransportException cause) {
+    /** The peer then sees an incomplete body, and stores nothing. */
+    @Override
+    public void end(RaftTransportException cause) {
         endCause.compareAndSet(null, cause);
         body.fail(cause);
         request.abort(cause);
@@ -133,7 +126,7 @@ final class OutboundSnapshot extends BufferingResponseListener {
 
     @Override
     public void onComplete(Result result) {
-        ended.accept(this);
+
         RaftTransportException failure = failureOf(result);
         if (failure == null) {
             delivery.delivered();

@@ -6,6 +6,8 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
 import java.net.URI;
 import java.util.List;
 import org.eclipse.jetty.client.HttpClient;
@@ -22,6 +24,7 @@ final class PeerConnections {
             PeerEnvironment environment,
             HttpClient http,
             RequestHeaders headers,
+            SnapshotScheduler snapshotScheduler,
             MemberId id,
             List<URI> urls,
             Dialect dialect,
@@ -37,7 +40,8 @@ final class PeerConnections {
                 new HttpPoster(http, headers, id, () -> peer().detector().closeNanos(readNanos)));
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
-        snapshots = new SnapshotSender(environment, http, headers, peer);
+        snapshots = new SnapshotSender(
+                environment, peer, snapshotScheduler, new HttpSnapshots(environment, http, headers, id));
     }
 
     Peer peer() {
@@ -65,7 +69,7 @@ final class PeerConnections {
     void closeUntrusted() {
         peer.closeUntrusted();
         dialers.closeMoved();
-        snapshots.endUnlisted();
+        snapshots.leaveUnlisted();
     }
 
     void close() {

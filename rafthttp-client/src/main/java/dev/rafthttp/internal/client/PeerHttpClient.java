@@ -7,6 +7,7 @@ import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.snapshot.UploadRequest;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.client.HttpClient;
@@ -25,7 +26,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  */
 final class PeerHttpClient {
     /** Two streams, posts up to their configured limit of 64, snapshots, and a probe. */
-    private static final int MAX_CONNECTIONS_PER_PEER = 2 + 64 + Peer.MAX_SNAPSHOTS + 1;
+    private static final int MAX_CONNECTIONS_PER_PEER = 2 + 64 + Peer.MAX_SNAPSHOTS * UploadRequest.MAX_PARTS + 1;
 
     /**
      * The largest buffer that Jetty's pool keeps, for the streams of etcd's dialect. An idle stream holds no buffer.

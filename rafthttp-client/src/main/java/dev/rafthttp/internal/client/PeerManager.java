@@ -7,6 +7,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -16,6 +17,9 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.snapshot.SeekableData;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.PeerUrls;
@@ -25,9 +29,13 @@ import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.channels.FileChannel;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -38,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +74,7 @@ public class PeerManager implements RaftTransport {
     private final PeerHttpClient http;
 
     private final RequestHeaders headers;
+    private final SnapshotScheduler snapshotScheduler;
     private final LogLimiter unknownPeerLog;
     private final UUID instance = UUID.randomUUID();
     private final Registry registry = new Registry();
@@ -123,6 +133,7 @@ public class PeerManager implements RaftTransport {
         http = new PeerHttpClient(runtime);
 
         headers = new RequestHeaders(environment, instance);
+        snapshotScheduler = new SnapshotScheduler(config, environment.scheduler());
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
         streams = new PeerStreams(environment, this);
         runtime.tls().ifPresent(files -> files.watch(now -> renewStreams(files.files())));
@@ -217,11 +228,28 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
-        if (message.getType() != MessageType.MsgSnap || size < -1) {
-            throw new IllegalArgumentException("a snapshot is a MsgSnap with 0 or more bytes of data, or -1 if"
-                    + " unknown, not a " + message.getType() + " with " + size);
+    public CompletionStage<Void> sendSnapshot(Message message, Path data) {
+        checkSnapshot(message, 0);
+        try {
+            return sendSnapshot(message, FileChannel.open(data));
+        } catch (IOException e) {
+            return CompletableFuture.failedStage(unreadable(message, e));
         }
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
+        checkSnapshot(message, 0);
+        try {
+            return sendSnapshot(message, new SeekableData(data), data.size());
+        } catch (IOException e) {
+            return SnapshotSender.unsent(data, unreadable(message, e));
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
+        checkSnapshot(message, size);
         PeerConnections peer = peers.find(message.getTo());
         if (peer != null) {
             return peer.snapshots().send(message, data, size);
@@ -229,6 +257,33 @@ public class PeerManager implements RaftTransport {
         droppedForUnknown(message);
         return SnapshotSender.unsent(
                 data, new PeerUnreachableException("member " + new MemberId(message.getTo()) + " is not a peer"));
+    }
+
+    private static void checkSnapshot(Message message, long size) {
+        if (message.getType() != MessageType.MsgSnap || size < -1) {
+            throw new IllegalArgumentException(
+                    "a snapshot is a MsgSnap with 0 or more bytes of data, or -1 if unknown, not a " + message.getType()
+                            + " with " + size);
+        }
+    }
+
+    private RaftTransportException unreadable(Message message, IOException cause) {
+        if (message.getTo() != 0) {
+            environment.reports().snapshot(new MemberId(message.getTo()), SnapshotStatus.FAILURE);
+        }
+        return new PeerUnreachableException(
+                "the data of the snapshot to member " + Long.toHexString(message.getTo()) + " cannot be read: " + cause,
+                cause);
+    }
+
+    @Override
+    public void setSnapshotRate(long bytesPerSecond) {
+        snapshotScheduler.setRate(bytesPerSecond);
+    }
+
+    @Override
+    public long snapshotRate() {
+        return snapshotScheduler.rate();
     }
 
     /** Counts and reports a message to a member that is not a peer. */
@@ -272,7 +327,8 @@ public class PeerManager implements RaftTransport {
         }
         PeerUrls.check(urls);
         if (!isKept(id, remote)) {
-            PeerConnections added = new PeerConnections(environment, http.jetty(), headers, id, urls, dialect, remote);
+            PeerConnections added = new PeerConnections(
+                    environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, remote);
             begin(added, insert(added));
         }
     }
@@ -476,8 +532,8 @@ public class PeerManager implements RaftTransport {
     }
 
     private void addIntroduced(MemberId id, List<URI> urls) {
-        PeerConnections added =
-                new PeerConnections(environment, http.jetty(), headers, id, urls, config.peerDialect(), true);
+        PeerConnections added = new PeerConnections(
+                environment, http.jetty(), headers, snapshotScheduler, id, urls, config.peerDialect(), true);
         Inserted inserted;
         synchronized (this) {
             if (!mayIntroduceItself(id)) {

@@ -1,9 +1,13 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.Buffers;
+import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.AsyncSnapshotData;
-import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,8 +17,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.util.Callback;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Moves snapshot data from its stream into a request's body, one buffer at a time. A read of the stream may block, and
@@ -24,7 +26,6 @@ import org.slf4j.LoggerFactory;
  * buffer, until it changes the state back.
  */
 final class SnapshotDataPump {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotDataPump.class);
 
     /** The most that Jetty writes at once. */
     private static final int BUFFER_BYTES = 64 << 10;
@@ -34,6 +35,8 @@ final class SnapshotDataPump {
     private final AsyncRequestContent body;
     private final SnapshotDelivery delivery;
     private final Executor executor;
+    private final Scheduler scheduler;
+    private final SnapshotScheduler pacing;
     private final Consumer<IOException> broken;
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
@@ -60,13 +63,16 @@ final class SnapshotDataPump {
             long size,
             AsyncRequestContent body,
             SnapshotDelivery delivery,
-            Executor executor,
+            PeerEnvironment environment,
+            SnapshotScheduler pacing,
             Consumer<IOException> broken) {
         this.data = data;
         this.size = size;
         this.body = body;
         this.delivery = delivery;
-        this.executor = executor;
+        this.executor = environment.executor();
+        this.scheduler = environment.scheduler();
+        this.pacing = pacing;
         this.broken = broken;
     }
 
@@ -78,7 +84,7 @@ final class SnapshotDataPump {
             body.write(
                     false,
                     parts[i],
-                    Callback.from(Callback.InvocationType.NON_BLOCKING, () -> delivery.wrote(bytes), cause -> {}));
+                    Callback.from(Callback.InvocationType.NON_BLOCKING, () -> count(bytes), cause -> {}));
         }
         write(parts[parts.length - 1]);
     }
@@ -91,8 +97,22 @@ final class SnapshotDataPump {
     }
 
     private void written(int bytes) {
-        delivery.wrote(bytes);
+        count(bytes);
         executor.execute(this::next);
+    }
+
+    private void count(int bytes) {
+        delivery.wrote(bytes);
+        delivery.meter().add(bytes);
+    }
+
+    private void writePaced(ByteBuffer piece) {
+        long wait = pacing.reserve(piece.remaining());
+        if (wait == 0) {
+            write(piece);
+        } else {
+            scheduler.schedule(() -> executor.execute(() -> write(piece)), wait);
+        }
     }
 
     private void next() {
@@ -107,7 +127,7 @@ final class SnapshotDataPump {
         int count = -1;
         IOException failure = null;
         try {
-            count = data.read(buffer);
+            count = data.read(buffer, 0, Math.min(buffer.length, pacing.pieceBytes(0)));
             checkSize(count);
         } catch (IOException e) {
             failure = e;
@@ -115,14 +135,15 @@ final class SnapshotDataPump {
             failure = new IOException("reading the snapshot data failed: " + e, e);
         }
         if (!state.compareAndSet(State.READING, State.WAITING)) {
-            closeData();
+            SnapshotSender.close(data);
             stopped.run();
         } else if (failure != null) {
             broken.accept(failure);
         } else if (count < 0) {
+            delivery.meter().enter(SnapshotProgress.State.COMPLETING);
             body.close();
         } else {
-            write(ByteBuffer.wrap(buffer, 0, count));
+            writePaced(ByteBuffer.wrap(buffer, 0, count));
         }
     }
 
@@ -147,44 +168,16 @@ final class SnapshotDataPump {
     void stop(Runnable then) {
         stopped = then;
         boolean isRead = state.getAndSet(State.STOPPED) == State.READING;
-        executor.execute(new Ending(isRead));
-    }
-
-    private void closeData() {
-        try {
-            data.close();
-        } catch (IOException | RuntimeException | Error e) {
-            LOG.debug("the data of a snapshot was not closed cleanly", e);
-        }
+        executor.execute(() -> {
+            SnapshotSender.close(data);
+            if (!isRead) {
+                stopped.run();
+            }
+        });
     }
 
     @Override
     public String toString() {
         return "snapshot data, " + read + " of " + (size < 0 ? "an unknown number of" : size) + " bytes read, " + state;
-    }
-
-    /**
-     * Closes the stream. When Jetty's pool stops, it closes the tasks that it has not begun; the stream is then closed
-     * too.
-     */
-    private final class Ending implements Runnable, Closeable {
-        private final boolean isRead;
-
-        Ending(boolean isRead) {
-            this.isRead = isRead;
-        }
-
-        @Override
-        public void run() {
-            closeData();
-            if (!isRead) {
-                stopped.run();
-            }
-        }
-
-        @Override
-        public void close() {
-            run();
-        }
     }
 }

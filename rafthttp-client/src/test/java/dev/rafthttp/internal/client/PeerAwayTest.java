@@ -8,6 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
@@ -39,6 +40,7 @@ class PeerAwayTest {
                     environment,
                     http,
                     new RequestHeaders(environment, UUID.randomUUID()),
+                    new SnapshotScheduler(environment.config(), environment.scheduler()),
                     new MemberId(TestMessages.REMOTE),
                     List.of(url),
                     Dialect.PUSH,

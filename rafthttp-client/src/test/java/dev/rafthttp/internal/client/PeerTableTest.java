@@ -7,6 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.List;
@@ -92,6 +93,7 @@ class PeerTableTest {
                 environment,
                 new HttpClient(),
                 new RequestHeaders(environment, new UUID(1, 2)),
+                new SnapshotScheduler(environment.config(), environment.scheduler()),
                 new MemberId(id),
                 List.of(Transports.NOWHERE),
                 Dialect.PUSH,

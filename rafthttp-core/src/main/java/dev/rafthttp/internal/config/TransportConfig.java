@@ -52,6 +52,8 @@ public record TransportConfig(
         Duration probeInterval,
         Duration slowDelay,
         Duration snapshotTimeout,
+        long snapshotRate,
+        int concurrentSnapshots,
         Duration closeTimeout,
         RemotePolicy remotePolicy,
         int maxRemotes,
@@ -65,6 +67,12 @@ public record TransportConfig(
 
     /** A user's own context of TLS, and whether peers that dial need a certificate. */
     public record TlsContext(SSLContext context, boolean clientCertAuth) {}
+
+    /** Each snapshot has up to eight connections, and a buffer of up to 9 MiB. */
+    public static final int MAX_CONCURRENT_SNAPSHOTS = 16;
+
+    /** In bytes per second. Each concurrent snapshot then still has the minimum rate that receivers demand by default. */
+    public static final int MIN_SNAPSHOT_RATE = 32 << 10;
 
     private static final ServerVersion LOWEST_VERSION = new ServerVersion(3, 0, 0);
 
@@ -118,6 +126,8 @@ public record TransportConfig(
         range(errors, "slow delay", slowDelay);
         range(errors, "snapshot timeout", snapshotTimeout);
         range(errors, "close timeout", closeTimeout);
+        errorInSnapshotRate(snapshotRate).ifPresent(errors::add);
+        range(errors, "concurrent snapshots", concurrentSnapshots, 1, MAX_CONCURRENT_SNAPSHOTS);
         atMost(errors, "redial minimum", redialMin, "the redial maximum", redialMax);
         atMost(errors, "acknowledgement interval", ackInterval, "the idle acknowledgement interval", ackIdleInterval);
         Duration halfTimeout = streamTimeout.dividedBy(2);
@@ -132,6 +142,14 @@ public record TransportConfig(
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException("transport configuration: " + String.join("; ", errors));
         }
+    }
+
+    /** What is wrong with a rate limit for snapshots; empty if it is valid. */
+    public static Optional<String> errorInSnapshotRate(long bytesPerSecond) {
+        return bytesPerSecond == 0 || bytesPerSecond >= MIN_SNAPSHOT_RATE
+                ? Optional.empty()
+                : Optional.of("snapshot rate is " + bytesPerSecond + " bytes per second: expected at least "
+                        + MIN_SNAPSHOT_RATE + ", or 0 for no limit");
     }
 
     private static void checkListener(List<String> errors, PeerTls files, boolean isPlain) {
@@ -219,6 +237,8 @@ public record TransportConfig(
         private Duration probeInterval = Duration.ofSeconds(3);
         private Duration slowDelay = Duration.ofMillis(40);
         private Duration snapshotTimeout = Duration.ofSeconds(30);
+        private long snapshotRate;
+        private int concurrentSnapshots = 4;
         private Duration closeTimeout = Duration.ofSeconds(5);
         private RemotePolicy remotePolicy = RemotePolicy.DENY;
         private int maxRemotes = 16;
@@ -342,6 +362,16 @@ public record TransportConfig(
             return this;
         }
 
+        public Builder snapshotRate(long bytesPerSecond) {
+            this.snapshotRate = bytesPerSecond;
+            return this;
+        }
+
+        public Builder concurrentSnapshots(int count) {
+            this.concurrentSnapshots = count;
+            return this;
+        }
+
         public Builder closeTimeout(Duration timeout) {
             this.closeTimeout = timeout;
             return this;
@@ -444,6 +474,8 @@ public record TransportConfig(
                     probeInterval,
                     slowDelay,
                     snapshotTimeout,
+                    snapshotRate,
+                    concurrentSnapshots,
                     closeTimeout,
                     remotePolicy,
                     maxRemotes,

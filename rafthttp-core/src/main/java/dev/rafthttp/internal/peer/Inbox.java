@@ -107,6 +107,11 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
         }
     }
 
+    /** The rule that the message of a snapshot breaks; null if it breaks none. */
+    @Nullable DropReason checkSnapshot(Message m) {
+        return rules.checkReceivedSnapshot(m, peer);
+    }
+
     /**
      * Counts a message that came as a post. The caller then gives it to Raft.
      *

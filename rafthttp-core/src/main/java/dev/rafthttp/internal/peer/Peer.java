@@ -585,14 +585,33 @@ public final class Peer {
         return new SnapshotDelivery(m, urls, environment.scheduler(), stats);
     }
 
+    /** Begins to receive a snapshot from the peer with its data. */
+    public SnapshotReceipt receivingSnapshot(long term, long index) {
+        return new SnapshotReceipt(term, index, environment.scheduler(), stats);
+    }
+
+    /** The rule that the message of a snapshot from the peer breaks, which is then counted as dropped; empty if it breaks none. */
+    public Optional<DropReason> checkSnapshot(Message m) {
+        Optional<DropReason> broken = Optional.ofNullable(inbox.checkSnapshot(m));
+        broken.ifPresent(reason -> refusedPost(m, reason));
+        return broken;
+    }
+
     /**
-     * Begins to receive a snapshot from the peer with its data.
+     * Counts the message of a snapshot from the peer. The caller then gives it to Raft.
      *
      * @throws PeerUnreachableException if the peer is paused
      */
-    public SnapshotReceipt receivingSnapshot(Message m) {
+    public void acceptSnapshot(Message m) {
         inbox.acceptPost(m);
-        return new SnapshotReceipt(environment.scheduler(), stats);
+    }
+
+    public boolean isPaused() {
+        return paused;
+    }
+
+    public boolean isClosed() {
+        return closed;
     }
 
     /** A dial of one of the peer's URLs has failed. The next dial uses another URL. */
@@ -681,7 +700,8 @@ public final class Peer {
                 stats.impersonations(),
                 stats.follower(),
                 stats.link(),
-                stats.probe());
+                stats.probe(),
+                stats.snapshots());
     }
 
     @Override

@@ -3,35 +3,59 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One snapshot that is being sent to a peer with its data. Tells the statistics how that ended; the stats counts it
- * and tells Raft. Only the first outcome counts. This is etcd's {@code snapshotSender} without the sending. Any thread.
+ * One snapshot that is being sent to a peer with its data. Tells the statistics how that ended; they count it
+ * and tell Raft. Only the first outcome counts. This is etcd's {@code snapshotSender} without the sending. Any thread.
  */
 public final class SnapshotDelivery {
     private final Message message;
     private final UrlPicker urls;
-    private final URI url;
+    private final SnapshotMeter meter;
     private final Clock clock;
     private final PeerStats stats;
     private final long startNanos;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean ended = new AtomicBoolean();
+    private volatile URI url;
 
-    public SnapshotDelivery(Message message, UrlPicker urls, Clock clock, PeerStats stats) {
+    SnapshotDelivery(Message message, UrlPicker urls, Clock clock, PeerStats stats) {
         this.message = message;
         this.urls = urls;
         this.url = urls.pick();
         this.clock = clock;
         this.stats = stats;
         this.startNanos = clock.nanoTime();
-        stats.snapshotSending();
+        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+        this.meter = stats.snapshotSending(metadata.getTerm(), metadata.getIndex());
+    }
+
+    public SnapshotMeter meter() {
+        return meter;
+    }
+
+    /** Goes on at the URL that the peer is dialled at now. */
+    public void pickUrl() {
+        url = urls.pick();
+    }
+
+    /** Goes on at the peer's next URL, if it has several. */
+    public void changeUrl() {
+        urls.unreachable(url);
+        pickUrl();
+    }
+
+    /** Whether the peer still has the URL. */
+    public boolean isUrlListed() {
+        return urls.urls().contains(url);
     }
 
     /** The URL to which the snapshot is sent. */
@@ -53,14 +77,14 @@ public final class SnapshotDelivery {
 
     /** The peer has stored the snapshot data, and its Raft has taken the message. */
     public void delivered() {
-        if (ended.compareAndSet(false, true)) {
+        if (end()) {
             stats.snapshotSent(message, bytes.get(), clock.nanoTime() - startNanos);
         }
     }
 
     /** The peer answered, and has not taken the snapshot. */
     public void refused(RaftTransportException cause) {
-        if (ended.compareAndSet(false, true)) {
+        if (end()) {
             urls.unreachable(url);
             stats.snapshotRefused(message, bytes.get(), cause);
         }
@@ -68,10 +92,15 @@ public final class SnapshotDelivery {
 
     /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
     public void failed(RaftTransportException cause) {
-        if (ended.compareAndSet(false, true)) {
+        if (end()) {
             urls.unreachable(url);
             stats.snapshotFailed(message, begun.get(), bytes.get(), cause);
         }
+    }
+
+    private boolean end() {
+        stats.snapshotEnded(meter);
+        return ended.compareAndSet(false, true);
     }
 
     @Override

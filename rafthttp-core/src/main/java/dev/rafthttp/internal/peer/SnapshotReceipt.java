@@ -1,29 +1,37 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
 import java.util.concurrent.TimeUnit;
 
-/** Counts one snapshot that is being received from a peer with its data. Belongs to the thread that receives it. */
+/** Counts one snapshot that is being received from a peer with its data. One thread at a time. */
 public final class SnapshotReceipt {
     private final Clock clock;
     private final PeerStats stats;
     private final long startNanos;
+    private final SnapshotMeter meter;
 
-    public SnapshotReceipt(Clock clock, PeerStats stats) {
+    SnapshotReceipt(long term, long index, Clock clock, PeerStats stats) {
         this.clock = clock;
         this.stats = stats;
         this.startNanos = clock.nanoTime();
-        stats.snapshotReceiving();
+        this.meter = stats.snapshotReceiving(term, index);
+    }
+
+    public SnapshotMeter meter() {
+        return meter;
     }
 
     /** The snapshot data is stored, and Raft has taken the message. */
     public void taken(long bytes) {
+        stats.snapshotEnded(meter);
         stats.snapshotReceived(bytes, clock.nanoTime() - startNanos);
     }
 
     /** The snapshot did not arrive completely, or was refused. */
     public void failed(long bytes) {
+        stats.snapshotEnded(meter);
         stats.snapshotReceiveFailed(bytes);
     }
 

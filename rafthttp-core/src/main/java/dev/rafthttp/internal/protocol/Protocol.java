@@ -11,6 +11,9 @@ public final class Protocol {
     public static final String PIPELINE_PATH = "/raft";
     /** A {@code POST} with a message and its data. */
     public static final String SNAPSHOT_PATH = "/raft/snapshot";
+    /** Ours: a {@code POST} offers a snapshot for a resumable upload. With a slash and an ID, the upload itself. */
+    public static final String UPLOADS_PATH = SNAPSHOT_PATH + "/uploads";
+
     /** A probe. */
     public static final String PROBING_PATH = "/raft/probing";
     /** The versions of a member and of its cluster. etcd's leader asks every member for them. */

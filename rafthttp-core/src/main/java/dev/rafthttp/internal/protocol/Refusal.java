@@ -5,8 +5,11 @@ import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.spi.SnapshotStoreException;
 import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +64,12 @@ public enum Refusal {
     SNAPSHOT_NO_MESSAGE(400, "failed to decode raft message"),
     SNAPSHOT_NOT_SAVED(500, "failed to save KV snapshot"),
     SNAPSHOT_CLOSING(503, "closing, takes no raft message"),
-    SNAPSHOT_NOT_PROCESSED(500, "failed to process raft message");
+    SNAPSHOT_NOT_PROCESSED(500, "failed to process raft message"),
+    INVALID_UPLOAD(400, "invalid upload"),
+    UNKNOWN_UPLOAD(404, "no such upload"),
+    PART_DAMAGED(400, "checksum mismatch"),
+    DIGEST_MISMATCH(400, "digest mismatch"),
+    INSUFFICIENT_STORAGE(507, "not enough space for the snapshot");
 
     private final int status;
     private final String words;
@@ -174,6 +182,20 @@ public enum Refusal {
             case EMPTY -> POST_NO_MESSAGE;
             default -> POST_WRONG_TYPE;
         };
+    }
+
+    /** The refusal of a snapshot that its receiver has not taken. In a relay the cause is the outcome at the other end. */
+    public static Refusal ofSnapshot(Throwable cause) {
+        Refusal own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
+        return of(Asked.POST, cause).orElse(cause instanceof SnapshotStoreException ? SNAPSHOT_NOT_SAVED : own);
+    }
+
+    /** The refusal that a member's response states, with a cause in parentheses or without; empty if it is none of these. */
+    public static Optional<Refusal> statedBy(int status, String body) {
+        return Stream.of(values())
+                .filter(each ->
+                        each.status == status && (body.equals(each.words) || body.startsWith(each.words + " (")))
+                .findFirst();
     }
 
     /** The refusal with which a member passes on what another member has answered; empty if none says it. */

@@ -12,6 +12,7 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
@@ -27,6 +28,8 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -68,6 +71,8 @@ public class PeerStats {
     private final DropLog dropLog;
     private final FailureDetector detector;
     private final LogLimiter processLog;
+    private final Set<SnapshotMeter> snapshots = new CopyOnWriteArraySet<>();
+
     private volatile boolean closed;
     private volatile @Nullable ProbeStatus probe;
 
@@ -330,9 +335,32 @@ public class PeerStats {
         return m.getType() == MessageType.MsgApp;
     }
 
-    /** A snapshot with its data begins to be sent. One of the next three methods tells how that ended. */
-    public void snapshotSending() {
+    /** A snapshot with its data begins to be sent. It ends as sent, refused or failed. */
+    public SnapshotMeter snapshotSending(long term, long index) {
         listeners.tell(PeerListener::snapshotSending);
+        return meter(true, term, index);
+    }
+
+    private SnapshotMeter meter(boolean outbound, long term, long index) {
+        SnapshotMeter meter = new SnapshotMeter(outbound, term, index, clock, this);
+        snapshots.add(meter);
+        return meter;
+    }
+
+    /** A snapshot is no longer under way, in either direction. */
+    public void snapshotEnded(SnapshotMeter meter) {
+        snapshots.remove(meter);
+    }
+
+    void snapshotProgress(SnapshotMeter meter) {
+        if (snapshots.contains(meter)) {
+            SnapshotProgress progress = meter.progress();
+            listeners.tell(each -> each.snapshotProgress(progress));
+        }
+    }
+
+    void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
+        listeners.tell(each -> each.snapshotRetried(direction, reason));
     }
 
     /**
@@ -442,8 +470,9 @@ public class PeerStats {
     }
 
     /** A snapshot with its data begins to arrive. One of the next two methods tells how that ended. */
-    public void snapshotReceiving() {
+    public SnapshotMeter snapshotReceiving(long term, long index) {
         listeners.tell(PeerListener::snapshotReceiving);
+        return meter(false, term, index);
     }
 
     /** A snapshot is stored, and Raft has its message. */
@@ -584,6 +613,11 @@ public class PeerStats {
                 underWay,
                 own.roundTrips.quantile(0.5),
                 own.roundTrips.quantile(0.99));
+    }
+
+    /** The snapshots that are under way, the oldest first. */
+    public List<SnapshotProgress> snapshots() {
+        return snapshots.stream().map(SnapshotMeter::progress).toList();
     }
 
     /** How long it takes to hand MsgApp to the network. */

@@ -174,8 +174,10 @@ class PeerSnapshotTest {
 
     @Test
     void shouldCountWhatComes() {
-        bench.peer.receivingSnapshot(SNAPSHOT).taken(5000);
-        bench.peer.receivingSnapshot(SNAPSHOT).failed(100);
+        bench.peer.acceptSnapshot(SNAPSHOT);
+        bench.peer.receivingSnapshot(1, 1).taken(5000);
+        bench.peer.acceptSnapshot(SNAPSHOT);
+        bench.peer.receivingSnapshot(1, 1).failed(100);
 
         assertThat(bench.peer.status().received()).isEqualTo(2);
         assertThat(bench.metrics.count("snapshotReceiving")).isEqualTo(2);
@@ -187,7 +189,7 @@ class PeerSnapshotTest {
     void shouldTakeNoneWhenPaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.receivingSnapshot(SNAPSHOT))
+        assertThatThrownBy(() -> bench.peer.acceptSnapshot(SNAPSHOT))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 is paused");
 

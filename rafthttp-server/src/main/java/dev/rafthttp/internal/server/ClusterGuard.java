@@ -145,12 +145,24 @@ final class ClusterGuard {
             throw unknown(id);
         }
         checkCertificate(id, peer.get().urls().urls(), request);
+        checkAddressee(request);
+        return peer.get();
+    }
+
+    private void checkAddressee(HttpServletRequest request) throws RefusedException {
         String to = request.getHeader(Protocol.RAFT_TO);
         if (!config.memberId().toString().equals(to)) {
             throw new RefusedException(
                     Refusal.TO_FIELD_MISMATCH, "it wants member " + quoted(to) + ", but this is " + config.memberId());
         }
-        return peer.get();
+    }
+
+    /** Finds the sender of an upload, as {@link #postSender} does. It must name itself, and this member. */
+    Peer uploadSender(HttpServletRequest request) throws RefusedException {
+        Peer peer =
+                postSender(request).orElseThrow(() -> new RefusedException(Refusal.INVALID_FROM, "it names no sender"));
+        checkAddressee(request);
+        return peer;
     }
 
     private static RefusedException unknown(MemberId id) {

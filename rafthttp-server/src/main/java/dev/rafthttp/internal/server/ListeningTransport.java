@@ -6,7 +6,9 @@ import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStore;
 import dev.rafthttp.spi.TransportListener;
@@ -32,6 +34,7 @@ public final class ListeningTransport extends PeerManager {
     private static final Logger LOG = LoggerFactory.getLogger(ListeningTransport.class);
 
     private final TransportRuntime runtime;
+    private final Optional<Uploads> uploads;
     private final RaftServlets servlets;
     private final RaftHttpServer server;
 
@@ -45,7 +48,9 @@ public final class ListeningTransport extends PeerManager {
     private ListeningTransport(Builder builder, TransportRuntime runtime) {
         super(runtime);
         this.runtime = runtime;
-        servlets = new RaftServlets(runtime.environment(), registry(), builder.snapshotReceiver, runtime.tls());
+        uploads = builder.uploads.map(folder -> new Uploads(runtime.environment(), folder, builder.snapshotReceiver));
+        servlets =
+                new RaftServlets(runtime.environment(), registry(), builder.snapshotReceiver, uploads, runtime.tls());
         server = new RaftHttpServer(runtime, servlets, builder.addresses);
     }
 
@@ -67,6 +72,7 @@ public final class ListeningTransport extends PeerManager {
         private StreamCoupler coupler = StreamCoupler.NONE;
         private MemoryBudget received = new MemoryBudget(HeapLimits.OF_JVM.receiveBytes());
         private SnapshotReceiver snapshotReceiver = SnapshotReceiver.NONE;
+        private Optional<FileSnapshotStore> uploads = Optional.empty();
 
         private Builder(TransportConfig config, RaftCallback callback) {
             this.config = config;
@@ -104,7 +110,16 @@ public final class ListeningTransport extends PeerManager {
 
         /** Keeps the snapshot data of received snapshots in a store, and gives their messages to Raft. */
         public Builder snapshots(SnapshotStore store) {
+            if (store instanceof FileSnapshotStore files) {
+                snapshotUploads(files);
+            }
             return snapshotReceiver(SnapshotReceiver.storing(store, callback));
+        }
+
+        /** Takes resumable uploads, in the folder of a store. Default: none, unless {@link #snapshots} has such a store. */
+        public Builder snapshotUploads(FileSnapshotStore folder) {
+            this.uploads = Optional.of(folder);
+            return this;
         }
 
         /** Takes the snapshots that come with data. Default {@link SnapshotReceiver#NONE}. */
@@ -183,6 +198,7 @@ public final class ListeningTransport extends PeerManager {
         runtime.start();
         try {
             server.bind();
+            uploads.ifPresent(Uploads::start);
             super.start();
             server.start();
             runtime.checkExecutor();
@@ -196,6 +212,7 @@ public final class ListeningTransport extends PeerManager {
     public void close() {
         server.close(runtime.closing());
         super.close();
+        uploads.ifPresent(Uploads::close);
         runtime.close();
     }
 

@@ -4,6 +4,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.connector.ClientTrust;
+import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.LogLimiter;
@@ -26,30 +27,34 @@ public final class RaftServlets {
     private final HttpServlet pipeline;
     private final HttpServlet streams;
     private final HttpServlet snapshots;
+    private final HttpServlet uploads;
     private final MemberEndpoints responses;
     private final LogLimiter errors;
     private final Listeners listeners;
 
     /** Makes servlets that take no snapshots with data, {@link SnapshotReceiver#NONE}. */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
-        this(environment, registry, SnapshotReceiver.NONE, Optional.empty());
+        this(environment, registry, SnapshotReceiver.NONE, Optional.empty(), Optional.empty());
     }
 
     /**
      * @param environment what the peers in the registry share
      * @param registry the peers whose streams and posts are accepted
      * @param snapshotReceiver takes snapshots with their data
+     * @param uploads started and closed by the caller; empty if snapshots are taken only as single requests
      * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
      */
     public RaftServlets(
             PeerEnvironment environment,
             PeerRegistry registry,
             SnapshotReceiver snapshotReceiver,
+            Optional<Uploads> uploads,
             Optional<TlsReloader> tls) {
         this.guard = new ClusterGuard(environment, registry, new ClientTrust(tls));
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
         this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
+        this.uploads = new UploadServlet(environment, guard, uploads);
         this.responses = new MemberEndpoints(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
         this.listeners = environment.listeners();
@@ -65,7 +70,7 @@ public final class RaftServlets {
     public void addTo(ServletContextHandler context) {
         mount(context, pipeline, Protocol.PIPELINE_PATH);
         addStreamsTo(context);
-        mount(context, snapshots, Protocol.SNAPSHOT_PATH);
+        addSnapshotsTo(context);
         mount(context, new GetServlet(guard, responses::probing), Protocol.PROBING_PATH);
         mount(context, new GetServlet(guard, responses::version), Protocol.VERSION_PATH);
         mount(context, new GetServlet(guard, responses::members), Protocol.MEMBERS_PATH);
@@ -75,6 +80,12 @@ public final class RaftServlets {
     /** Mounts only the servlet for streams; otherwise as {@link #addTo}. */
     public void addStreamsTo(ServletContextHandler context) {
         mount(context, streams, Protocol.STREAM_PATH + "/*");
+    }
+
+    /** Mounts only the servlets for snapshots; otherwise as {@link #addTo}. */
+    public void addSnapshotsTo(ServletContextHandler context) {
+        mount(context, snapshots, Protocol.SNAPSHOT_PATH);
+        mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {

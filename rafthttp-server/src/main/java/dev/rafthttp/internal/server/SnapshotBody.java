@@ -1,21 +1,19 @@
 package dev.rafthttp.internal.server;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.SnapshotMessages;
 import dev.rafthttp.raftpb.Message;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.LongConsumer;
 
 /**
  * The body of a {@code POST /raft/snapshot}: {@code u64 length, Message}, then the snapshot data. A user of this stream
@@ -33,6 +31,7 @@ final class SnapshotBody extends InputStream {
     private long bytes;
     private boolean atEnd;
     private Check lastCheck = () -> {};
+    private LongConsumer progress = more -> {};
     private volatile boolean over;
 
     SnapshotBody(InputStream in, MinDataRate pace) {
@@ -53,14 +52,8 @@ final class SnapshotBody extends InputStream {
                 String detail = "a message of " + Long.toUnsignedString(length) + " bytes, above the limit of " + limit;
                 throw noMessage(detail, "rafthttp: error limit exceeded", new IOException(detail));
             }
-            ByteString encoded = UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge));
-            charge.cover(DecodedSize.of(Message.getDescriptor(), encoded, 0, new FrameLimits(limit).maxDecodedBytes()));
-            CodedInputStream coded = encoded.newCodedInput();
-            coded.enableAliasing(true);
-            Message message = Message.parseFrom(coded);
-            // This parser stops at the end of a group that has not begun. By its contract, the caller checks for that.
-            coded.checkLastTagWas(0);
-            return DecodedSize.compact(message, encoded.size());
+            return SnapshotMessages.parse(
+                    UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
         } catch (MemoryLimitException e) {
             throw new RefusedException(Refusal.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
         } catch (OutOfMemoryError e) {
@@ -135,6 +128,12 @@ final class SnapshotBody extends InputStream {
         lastCheck = check;
     }
 
+    /** Tells of the bytes that have been read, and of all that follow. */
+    void reportTo(LongConsumer listener) {
+        progress = listener;
+        listener.accept(bytes);
+    }
+
     private void runLastCheck() throws IOException {
         try {
             lastCheck.run();
@@ -167,6 +166,7 @@ final class SnapshotBody extends InputStream {
         } else {
             bytes += read;
             pace.arrived(read);
+            progress.accept(read);
         }
         return read;
     }

@@ -9,14 +9,13 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.protocol.Refusal.Asked;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.spi.SnapshotStoreException;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -24,7 +23,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,6 +113,8 @@ final class SnapshotServlet extends HttpServlet {
             throws RefusedException {
         Message message = body.readMessage(environment.config().maxPostBytes(), charge);
         SnapshotReceipt receipt = begin(message, guard.checkSnapshot(message, sender, request));
+        receipt.meter().setTotal(request.getContentLengthLong());
+        body.reportTo(receipt.meter()::add);
         // The sender may be removed or move while its data arrives.
         body.checkAtEnd(() -> guard.checkSnapshot(message, sender, request));
         CompletionStage<Void> taken;
@@ -141,7 +141,9 @@ final class SnapshotServlet extends HttpServlet {
                 message.getSnapshot().getMetadata().getIndex(),
                 Long.toHexString(message.getFrom()));
         try {
-            return peer.receivingSnapshot(message);
+            peer.acceptSnapshot(message);
+            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+            return peer.receivingSnapshot(metadata.getTerm(), metadata.getIndex());
         } catch (PeerUnreachableException paused) {
             throw notProcessed(paused);
         }
@@ -166,18 +168,14 @@ final class SnapshotServlet extends HttpServlet {
 
     private static RefusedException refusalFor(Throwable cause) {
         String words = String.valueOf(cause.getMessage());
-        Optional<Refusal> passedOn = Refusal.of(Asked.POST, cause);
-        if (passedOn.isPresent()) {
-            return new RefusedException(passedOn.get(), words, cause);
-        }
-        if (cause instanceof SnapshotStoreException) {
-            return new RefusedException(
-                    Refusal.SNAPSHOT_NOT_SAVED, "its data was not stored: " + cause.getCause(), words, cause);
-        }
-        if (cause instanceof RejectedExecutionException) {
-            return new RefusedException(Refusal.SNAPSHOT_CLOSING, "Raft is closing: " + words, cause);
-        }
-        return notProcessed(cause);
+        Refusal refusal = Refusal.ofSnapshot(cause);
+        return switch (refusal) {
+            case SNAPSHOT_NOT_SAVED ->
+                new RefusedException(refusal, "its data was not stored: " + cause.getCause(), words, cause);
+            case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);
+            case SNAPSHOT_CLOSING -> new RefusedException(refusal, "Raft is closing: " + words, cause);
+            default -> new RefusedException(refusal, words, cause);
+        };
     }
 
     private static RefusedException notProcessed(Throwable cause) {

@@ -162,7 +162,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     RaftServlets servlets() {
         return new RaftServlets(
-                environment, this, (snapshot, database) -> snapshots.receive(snapshot, database), Optional.empty());
+                environment,
+                this,
+                (snapshot, database) -> snapshots.receive(snapshot, database),
+                Optional.empty(),
+                Optional.empty());
     }
 
     URI url() {

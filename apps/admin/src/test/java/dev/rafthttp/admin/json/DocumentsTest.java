@@ -69,7 +69,8 @@ class DocumentsTest {
                 10,
                 new FollowerStatus(1, 2.5, 0.5, 1, 4, 5, 6),
                 Optional.of(new LinkStatus(true, 1.25, 60, 10, 2)),
-                Optional.empty());
+                Optional.empty(),
+                List.of());
 
         assertThat(line(PeerDocument.of(peer, Optional.of("bert"))))
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","

@@ -13,6 +13,9 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.TransportListener;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +98,24 @@ public final class MemoryNetwork implements TransportFactory {
         @Override
         public CompletionStage<Void> sendSnapshot(Message message, InputStream database, long size) {
             throw new UnsupportedOperationException("the demo's snapshots are in their messages");
+        }
+
+        @Override
+        public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
+            return sendSnapshot(message, Channels.newInputStream(data), -1);
+        }
+
+        @Override
+        public CompletionStage<Void> sendSnapshot(Message message, Path data) {
+            return sendSnapshot(message, InputStream.nullInputStream(), -1);
+        }
+
+        @Override
+        public void setSnapshotRate(long bytesPerSecond) {}
+
+        @Override
+        public long snapshotRate() {
+            return 0;
         }
 
         private ExecutorService link(MemberId to) {

@@ -34,7 +34,8 @@ final class Statuses {
                 0,
                 new FollowerStatus(0, 0, 0, 0, 0, 0, 0),
                 Optional.of(new LinkStatus(true, 1.2, 61_000_000, 1_000_000, 0)),
-                Optional.of(new ProbeStatus(true, 1_000, -2_000_000)));
+                Optional.of(new ProbeStatus(true, 1_000, -2_000_000)),
+                List.of());
         PeerListener peer = transport.forPeer(id);
         peer.started(() -> status);
         return peer;

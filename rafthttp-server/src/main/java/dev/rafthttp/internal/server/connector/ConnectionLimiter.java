@@ -287,7 +287,8 @@ public final class ConnectionLimiter implements Connection.Listener {
             return rate.waitNanos(tracked.address, 1, now);
         }
         // WIRE: a member posts as often as its clients write or renew leases. It needs a GET a few times per second.
-        return tracked.rate.waitNanos(tracked.address, HttpMethod.POST.is(request.getMethod()) ? 0 : 1, now);
+        boolean hasBody = HttpMethod.POST.is(request.getMethod()) || HttpMethod.PATCH.is(request.getMethod());
+        return tracked.rate.waitNanos(tracked.address, hasBody ? 0 : 1, now);
     }
 
     /**

@@ -1,0 +1,181 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.SnapshotClient;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotTransfer;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
+import dev.rafthttp.internal.snapshot.UploadRequest;
+import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
+import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
+import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.internal.util.Buffers;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.raftpb.Message;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.eclipse.jetty.client.ByteBufferRequestContent;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.Response;
+import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+
+/** Makes the requests for the snapshots to one peer. Any thread. */
+final class HttpSnapshots implements SnapshotClient {
+    private static final Set<Integer> UNSUPPORTED =
+            Set.of(HttpStatus.NOT_FOUND_404, HttpStatus.METHOD_NOT_ALLOWED_405, HttpStatus.NOT_IMPLEMENTED_501);
+
+    private final PeerEnvironment environment;
+    private final HttpClient http;
+    private final RequestHeaders headers;
+    private final MemberId peer;
+
+    HttpSnapshots(PeerEnvironment environment, HttpClient http, RequestHeaders headers, MemberId peer) {
+        this.environment = environment;
+        this.http = http;
+        this.headers = headers;
+        this.peer = peer;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return http.isRunning();
+    }
+
+    private Request newRequest(URI url) {
+        return http.newRequest(url).tag(peer).headers(headers);
+    }
+
+    @Override
+    public SnapshotTransfer post(
+            Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler pacing) {
+        // WIRE: no "Expect: 100-continue". If a request has it, and Go's server refuses the request after it has begun
+        // to read
+        // the body, the server does not read the rest, and the reset of the connection loses the refusal.
+        Request request = newRequest(delivery.url())
+                .method(HttpMethod.POST)
+                .path(Protocol.SNAPSHOT_PATH)
+                .idleTimeout(environment.config().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
+        return new OutboundSnapshot(environment, peer, message, data, size, delivery, pacing, request);
+    }
+
+    @Override
+    public Cancellable request(URI url, UploadRequest asked, Outcome outcome) {
+        ResponseText text = new ResponseText();
+        Request request = newRequest(url)
+                .path(asked instanceof ToUpload upload ? UploadHeaders.location(upload.id()) : Protocol.UPLOADS_PATH)
+                .method(
+                        asked instanceof Offer
+                                ? HttpMethod.POST
+                                : asked instanceof Cancel ? HttpMethod.DELETE : HttpMethod.PATCH)
+                .headers(fields -> describe(asked, fields.put(Protocol.RAFT_TO, peer.toString())))
+                // The upload has its own timeouts.
+                .idleTimeout(0, TimeUnit.MILLISECONDS)
+                .onResponseHeaders(response -> {
+                    if (!isSuccess(asked, response)) {
+                        AnyHostClient.closeAfter(response);
+                    }
+                })
+                .onResponseContent((response, content) -> text.add(content));
+        if (!(asked instanceof Cancel)) {
+            List<ByteBuffer> body = asked instanceof Part part ? part.body() : List.of();
+            request.body(new ByteBufferRequestContent(
+                    UploadHeaders.PARTIAL_UPLOAD,
+                    body.stream()
+                            .flatMap(piece -> Stream.of(Buffers.split(piece)))
+                            .toList()));
+        }
+        AbortableRequest abortable = new AbortableRequest(request);
+        abortable.send(result -> ended(url, asked, result, text, outcome));
+        return () -> abortable.abort(new PeerUnreachableException("the request has been given up"));
+    }
+
+    private static void describe(UploadRequest asked, HttpFields.Mutable fields) {
+        if (asked instanceof Offer offer) {
+            fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
+                    .put(UploadHeaders.SNAPSHOT, UploadHeaders.snapshot(offer));
+            if (offer.length() >= 0) {
+                fields.put(UploadHeaders.LENGTH, offer.length());
+            }
+        } else if (asked instanceof Part part) {
+            fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
+                    .put(UploadHeaders.OFFSET, part.offset())
+                    .put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(part.crc32c()));
+        } else if (asked instanceof Complete complete) {
+            fields.put(UploadHeaders.COMPLETE, UploadHeaders.TRUE)
+                    .put(UploadHeaders.OFFSET, complete.length())
+                    .put(UploadHeaders.REPR_DIGEST, UploadHeaders.sha256(complete.sha256()));
+        }
+    }
+
+    private boolean isSuccess(UploadRequest asked, Response response) {
+        int done = asked instanceof Offer ? HttpStatus.CREATED_201 : HttpStatus.NO_CONTENT_204;
+        return ResponseErrors.isSuccess(headers.cluster(), response, done)
+                || (!(asked instanceof Part)
+                        && ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.ACCEPTED_202));
+    }
+
+    private void ended(URI url, UploadRequest asked, Result result, ResponseText text, Outcome outcome) {
+        Response response = result.getResponse();
+        int status = response.getStatus();
+        if (result.isSucceeded() && isSuccess(asked, response)) {
+            succeeded(url, response, outcome);
+            return;
+        }
+        if (status < HttpStatus.OK_200 || isSuccess(asked, response)) {
+            outcome.failed(new PeerUnreachableException(
+                    "peer " + peer + " cannot be reached at " + url + ": " + Failures.brief(result.getFailure()),
+                    result.getFailure()));
+            return;
+        }
+        RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peer, url, response, text.toString());
+        Optional<Refusal> stated = Refusal.statedBy(status, text.toString().strip())
+                .filter(refusal -> response.getHeaders().contains(Protocol.CLUSTER_ID)
+                        && refusal != Refusal.NOT_FOUND
+                        && refusal != Refusal.METHOD_NOT_ALLOWED);
+        if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
+            outcome.failed(new FrameTooLargeException(url + " does not take a body of this size (413)"));
+        } else if (stated.isPresent()) {
+            outcome.refused(stated.get(), cause);
+        } else if (UNSUPPORTED.contains(status)) {
+            outcome.unsupported(cause);
+        } else {
+            outcome.failed(cause);
+        }
+    }
+
+    private void succeeded(URI url, Response response, Outcome outcome) {
+        try {
+            outcome.responded(
+                    switch (response.getStatus()) {
+                        case HttpStatus.CREATED_201 -> new UploadHeaders(response.getHeaders()::get).accepted();
+                        case HttpStatus.ACCEPTED_202 -> Status.PENDING;
+                        default -> Status.DONE;
+                    });
+        } catch (IllegalArgumentException e) {
+            outcome.failed(new PeerUnreachableException(
+                    "peer " + peer + " at " + url + " responds with " + e.getMessage(), e));
+        }
+    }
+}

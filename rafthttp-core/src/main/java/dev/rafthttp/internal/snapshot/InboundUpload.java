@@ -1,0 +1,488 @@
+package dev.rafthttp.internal.snapshot;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotReceipt;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.SnapshotStoreException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One upload at its receiver: appends the parts in order, verifies the whole, and hands it over. Called by the owner of
+ * {@link Uploads}. What takes long runs on another thread meanwhile, so that the sender still gets responses.
+ */
+final class InboundUpload {
+    private static final Logger LOG = LoggerFactory.getLogger(InboundUpload.class);
+
+    /** How much is written before a sync begins, and before the free space is looked at again. */
+    private static final long STRIDE_BYTES = 8 << 20;
+
+    /** How long a request waits for work under way. Far below the timeouts of senders and proxies. */
+    private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private enum Phase {
+        LOADING,
+        OPEN,
+        COMPLETING,
+        OVER
+    }
+
+    private final PeerEnvironment environment;
+    private final Executor owner;
+    private final UploadFolder folder;
+    private final SnapshotReceiver receiver;
+    private final Peer sender;
+    private final long term;
+    private final long index;
+    private final Path path;
+    private final PartialFile file;
+    private final SnapshotReceipt receipt;
+
+    /** The parts that have overtaken an earlier one, by offset. Their requests wait. */
+    private final NavigableMap<Long, Early> early = new TreeMap<>();
+
+    private Phase phase = Phase.LOADING;
+    private String id = "";
+    private long announced = -1;
+    private long received;
+
+    /** How many bytes may be written before the free space is looked at again. */
+    private long allowance;
+
+    private long syncedUpTo;
+    private boolean isSyncing;
+    private long lastRequestNanos;
+
+    /** The request that waits for the end of the phase. */
+    private @Nullable Held held;
+
+    /** The response to all requests when the upload is over. */
+    private UploadResponse result = Status.PENDING;
+
+    private record Early(Part part, Consumer<UploadResponse> responder) {}
+
+    private record Held(Runnable repeat, Consumer<UploadResponse> responder) {}
+
+    /** Opens the file, and begins to read what it has. */
+    InboundUpload(
+            PeerEnvironment environment,
+            Executor owner,
+            UploadFolder folder,
+            SnapshotReceiver receiver,
+            Peer sender,
+            Offer offer)
+            throws IOException {
+        this.environment = environment;
+        this.owner = owner;
+        this.folder = folder;
+        this.receiver = receiver;
+        this.sender = sender;
+        term = offer.term();
+        index = offer.index();
+        path = folder.pathOf(sender.id(), term, index);
+        file = new PartialFile(path);
+        receipt = sender.receivingSnapshot(term, index);
+        receipt.meter().enter(State.RESUMING);
+        inBackground(file::load, () -> enter(Phase.OPEN));
+    }
+
+    /** The ID of the last offer that was accepted; empty before the first. */
+    String id() {
+        return id;
+    }
+
+    Peer sender() {
+        return sender;
+    }
+
+    /** Whether it still has a file. */
+    boolean isActive() {
+        return phase != Phase.OVER;
+    }
+
+    boolean uses(Path other) {
+        return isActive() && path.equals(other);
+    }
+
+    /** How many bytes have been stored by this upload. */
+    long received() {
+        return received;
+    }
+
+    /** Whether the sender has made no request for so long. While the snapshot is handed over, it need not. */
+    boolean isIdle(long nanos) {
+        return phase != Phase.COMPLETING && environment.scheduler().nanoTime() - lastRequestNanos > nanos;
+    }
+
+    /** @param repeat handles the request anew, when it has waited for the end of a phase */
+    void handle(UploadRequest request, Consumer<UploadResponse> responder, Runnable repeat) {
+        lastRequestNanos = environment.scheduler().nanoTime();
+        try {
+            if (phase == Phase.OVER) {
+                responder.accept(request instanceof Part && result == Status.DONE ? lost() : result);
+            } else if (request instanceof Part part) {
+                take(part, responder);
+            } else if (phase != Phase.OPEN) {
+                hold(new Held(repeat, responder));
+            } else if (request instanceof Offer offer) {
+                responder.accept(accept(offer));
+            } else if (request instanceof Complete complete) {
+                complete(complete, new Held(repeat, responder));
+            } else {
+                end(lost(), true);
+                responder.accept(Status.DONE);
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            failOnDisk(e);
+            responder.accept(result);
+        }
+    }
+
+    private static Refused lost() {
+        return new Refused(Refusal.UNKNOWN_UPLOAD, "it has ended, or has been offered again");
+    }
+
+    private Accepted accept(Offer offer) throws IOException {
+        refuseEarly(lost());
+        if (!id.isEmpty()) {
+            receipt.meter().retried(RetryReason.CONNECTION, "offered again at byte " + file.length());
+        }
+        announced = offer.length();
+        folder.requireFree(announced - file.length());
+        // Without TLS, whoever knows the ID can write to the upload.
+        id = UUID.randomUUID().toString();
+        receipt.meter().setTotal(announced);
+        receipt.meter().resumed(file.length());
+        return new Accepted(
+                id,
+                file.length(),
+                file.digest(),
+                UploadRequest.maxPartBytes(environment.received().maxBytes()));
+    }
+
+    // Parts.
+
+    private void take(Part part, Consumer<UploadResponse> responder) {
+        long end = part.offset() + part.bytes();
+        String range = "bytes " + part.offset() + " to " + end + " of the snapshot of term "
+                + Long.toUnsignedString(term) + " and index " + Long.toUnsignedString(index);
+        if (!part.isIntact()) {
+            receipt.meter().retried(RetryReason.DAMAGED, range + " do not match their checksum");
+            responder.accept(new Refused(Refusal.PART_DAMAGED, range));
+        } else if (announced >= 0 && end > announced) {
+            responder.accept(new Refused(Refusal.INVALID_UPLOAD, range + " came, but it has " + announced));
+        } else if (phase != Phase.OPEN
+                || part.offset() < file.length()
+                || early.containsKey(part.offset())
+                || (part.offset() > file.length() && early.size() >= UploadRequest.MAX_PARTS)) {
+            responder.accept(
+                    new Refused(Refusal.OFFSET_MISMATCH, range + " came, but " + file.length() + " are stored"));
+        } else {
+            early.put(part.offset(), new Early(part, responder));
+            appendDue();
+        }
+    }
+
+    private void appendDue() {
+        try {
+            for (Early next = early.get(file.length()); next != null; next = early.get(file.length())) {
+                append(next.part);
+                early.remove(next.part.offset());
+                next.responder.accept(Status.DONE);
+            }
+            syncIfDue();
+        } catch (IOException | RuntimeException | Error e) {
+            failOnDisk(e);
+        }
+    }
+
+    private void append(Part part) throws IOException {
+        int bytes = part.bytes();
+        if (bytes > allowance) {
+            allowance = Math.min(folder.requireFree(bytes), STRIDE_BYTES);
+        }
+        for (ByteBuffer piece : part.body()) {
+            file.append(piece);
+        }
+        allowance -= bytes;
+        received += bytes;
+        receipt.meter().add(bytes);
+    }
+
+    /** The disk works while the data arrives, so that little is left for the end. */
+    private void syncIfDue() {
+        if (!isSyncing && phase == Phase.OPEN && file.length() - syncedUpTo >= STRIDE_BYTES) {
+            isSyncing = true;
+            syncedUpTo = file.length();
+            inBackground(file::sync, () -> {
+                isSyncing = false;
+                syncIfDue();
+            });
+        }
+    }
+
+    // The end.
+
+    private void complete(Complete request, Held waiting) throws IOException {
+        if (request.length() != file.length()) {
+            waiting.responder.accept(new Refused(
+                    Refusal.OFFSET_MISMATCH,
+                    "it is to end at byte " + request.length() + ", but " + file.length() + " are stored"));
+            return;
+        }
+        if (!request.sha256().equals(file.digest())) {
+            String why = "the " + file.length() + " bytes do not match their SHA-256, and are deleted";
+            receipt.meter().retried(RetryReason.DAMAGED, why);
+            throw new UploadRefusedException(Refusal.DIGEST_MISMATCH, why);
+        }
+        refuseEarly(lost());
+        enter(Phase.COMPLETING);
+        receipt.meter().setTotal(file.length());
+        receipt.meter().enter(State.COMPLETING);
+        hold(waiting);
+        environment.executor().execute(this::handOver);
+    }
+
+    /** On another thread, which has the file from now on. */
+    private void handOver() {
+        MemoryBudget.Charge charge =
+                environment.received().shareOf(Optional.of(sender.id())).open();
+        Path taken = UploadFolder.takenPathOf(path);
+        CompletionStage<Void> outcome;
+        try {
+            Message message = extract(charge, taken);
+            sender.acceptSnapshot(message);
+            outcome =
+                    Objects.requireNonNull(receiver.receive(message, taken), "the receiver of snapshots returned null");
+        } catch (Exception | Error e) {
+            outcome = CompletableFuture.failedStage(e);
+        }
+        outcome.whenComplete((done, failure) -> owner.execute(() -> {
+            charge.close();
+            if (failure == null) {
+                end(Status.DONE, true);
+            } else {
+                fail(Failures.cause(failure));
+            }
+        }));
+    }
+
+    /** Splits the content into the message and a durable file with the snapshot data. */
+    private Message extract(MemoryBudget.Charge charge, Path taken) throws IOException {
+        long end = file.length() - Long.BYTES;
+        long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
+        int limit = environment.config().maxPostBytes();
+        if (bytes < 0 || bytes > Math.min(limit, end)) {
+            throw new UploadRefusedException(
+                    Refusal.SNAPSHOT_NO_MESSAGE,
+                    "a message of " + Long.toUnsignedString(bytes) + " bytes in an upload of " + file.length()
+                            + ", with a limit of " + limit);
+        }
+        charge.cover(bytes);
+        Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);
+        try {
+            // Until the long sync is over, a crash loses nothing.
+            file.sync();
+            if (sender.isClosed()) {
+                throw new UploadRefusedException(
+                        Refusal.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
+            }
+            SafeFiles.rename(path, taken);
+            file.truncate(end - bytes);
+            file.sync();
+            file.close();
+        } catch (UploadRefusedException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new SnapshotStoreException(e);
+        }
+        return message;
+    }
+
+    private Message parse(ByteString encoded, MemoryBudget.Charge charge) throws UploadRefusedException {
+        Message message;
+        try {
+            message = SnapshotMessages.parse(encoded, environment.config().maxPostBytes(), charge);
+        } catch (IOException | FrameTooLargeException e) {
+            throw new UploadRefusedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
+        }
+        Optional<DropReason> broken = sender.checkSnapshot(message);
+        if (broken.isPresent()) {
+            throw new UploadRefusedException(
+                    Refusal.of(broken.get()), broken.get().label());
+        }
+        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+        if (metadata.getTerm() != term || metadata.getIndex() != index) {
+            throw new UploadRefusedException(
+                    Refusal.INVALID_UPLOAD, "its message is of another term or index than its offer");
+        }
+        return message;
+    }
+
+    /** Ends the upload, unless it is being handed over. Its file stays for a later try. */
+    void suspend() {
+        if (phase != Phase.COMPLETING) {
+            end(lost(), false);
+        }
+    }
+
+    private void fail(Throwable cause) {
+        Refused refused = refusalFor(cause);
+        // After these, a later try with the same bytes can succeed.
+        end(
+                refused,
+                refused.refusal() != Refusal.UNKNOWN_UPLOAD && refused.refusal() != Refusal.SNAPSHOT_OUT_OF_MEMORY);
+    }
+
+    private void failOnDisk(Throwable cause) {
+        fail(
+                cause instanceof IOException io && !(io instanceof UploadRefusedException)
+                        ? new SnapshotStoreException(io)
+                        : cause);
+    }
+
+    private static Refused refusalFor(Throwable cause) {
+        FatalErrors.report(cause);
+        Refusal refusal =
+                cause instanceof MemoryLimitException ? Refusal.SNAPSHOT_OUT_OF_MEMORY : Refusal.ofSnapshot(cause);
+        return new Refused(
+                cause instanceof UploadRefusedException refused ? refused.refusal() : refusal,
+                String.valueOf(cause.getMessage()));
+    }
+
+    private void end(UploadResponse outcome, boolean deletes) {
+        if (phase == Phase.OVER) {
+            return;
+        }
+        result = outcome;
+        lastRequestNanos = environment.scheduler().nanoTime();
+        try {
+            file.close();
+            Files.deleteIfExists(UploadFolder.takenPathOf(path));
+            if (deletes || (Files.exists(path) && Files.size(path) == 0)) {
+                Files.deleteIfExists(path);
+            }
+            if (outcome == Status.DONE) {
+                folder.deleteUpTo(index);
+            }
+        } catch (IOException e) {
+            LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());
+        }
+        if (outcome == Status.DONE) {
+            receipt.taken(received);
+        } else {
+            receipt.failed(received);
+        }
+        refuseEarly(outcome);
+        if (phase == Phase.LOADING) {
+            respondToHeld(outcome);
+        }
+        enter(Phase.OVER);
+    }
+
+    // Requests that wait.
+
+    private void refuseEarly(UploadResponse refusal) {
+        List<Early> waiting = List.copyOf(early.values());
+        early.clear();
+        waiting.forEach(each -> each.responder.accept(refusal));
+    }
+
+    private void hold(Held request) {
+        respondToHeld(Status.PENDING);
+        held = request;
+        environment
+                .scheduler()
+                .schedule(
+                        () -> owner.execute(() -> {
+                            if (request.equals(held)) {
+                                respondToHeld(Status.PENDING);
+                            }
+                        }),
+                        HOLD_NANOS);
+    }
+
+    private void respondToHeld(UploadResponse response) {
+        Held waiting = held;
+        held = null;
+        if (waiting != null) {
+            waiting.responder.accept(response);
+        }
+    }
+
+    private void enter(Phase next) {
+        phase = next;
+        Held waiting = held;
+        held = null;
+        if (waiting != null) {
+            owner.execute(waiting.repeat);
+        }
+    }
+
+    private interface FileWork {
+        void run() throws IOException;
+    }
+
+    /** @param then run by the owner, unless the work has failed or the upload is over */
+    private void inBackground(FileWork work, Runnable then) {
+        environment.executor().execute(() -> {
+            try {
+                work.run();
+                owner.execute(() -> {
+                    if (isActive()) {
+                        then.run();
+                    }
+                });
+            } catch (IOException | RuntimeException | Error e) {
+                // The hand-over notices a failed sync itself.
+                owner.execute(() -> {
+                    if (phase != Phase.COMPLETING) {
+                        failOnDisk(e);
+                    }
+                });
+            }
+        });
+    }
+
+    @Override
+    public String toString() {
+        return "upload " + path.getFileName() + ", " + phase;
+    }
+}

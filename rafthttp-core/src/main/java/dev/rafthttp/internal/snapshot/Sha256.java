@@ -1,0 +1,31 @@
+package dev.rafthttp.internal.snapshot;
+
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+
+/** The digest of an upload's content. */
+final class Sha256 {
+    private Sha256() {}
+
+    static MessageDigest create() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
+
+    /** The digest of what has been hashed so far, followed by further bytes. Changes neither. */
+    static ByteString peek(MessageDigest soFar, List<ByteBuffer> further) {
+        try {
+            MessageDigest copy = (MessageDigest) soFar.clone();
+            further.forEach(piece -> copy.update(piece.duplicate()));
+            return ByteString.copyFrom(copy.digest());
+        } catch (CloneNotSupportedException e) {
+            throw new IllegalStateException("the SHA-256 of " + soFar.getProvider() + " cannot be copied", e);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package dev.rafthttp.internal.snapshot;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
+
+/** Decodes the message that comes with snapshot data. */
+public final class SnapshotMessages {
+    private SnapshotMessages() {}
+
+    /**
+     * Decodes a message within the limits of memory.
+     *
+     * @param limit of an encoded message, in bytes
+     * @param charge pays for the decoded message
+     * @throws IOException if the bytes are no message
+     * @throws FrameTooLargeException if the decoded message would be too large
+     * @throws MemoryLimitException if there is no memory for it now
+     */
+    public static Message parse(ByteString encoded, int limit, MemoryBudget.Charge charge) throws IOException {
+        charge.cover(DecodedSize.of(Message.getDescriptor(), encoded, 0, new FrameLimits(limit).maxDecodedBytes()));
+        CodedInputStream coded = encoded.newCodedInput();
+        coded.enableAliasing(true);
+        Message message = Message.parseFrom(coded);
+        // This parser stops at the end of a group that has not begun. By its contract, the caller checks for that.
+        coded.checkLastTagWas(0);
+        return DecodedSize.compact(message, encoded.size());
+    }
+}

@@ -1,0 +1,125 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.util.Clock;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides for all peers of a transport when a snapshot begins, and when its next bytes are sent. Any thread; guarded by its own lock,
+ * which is not held while a snapshot begins.
+ */
+public final class SnapshotScheduler {
+    /** A sender that is late, as timers are, may catch up by so much. */
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** A piece leaves at the speed of the link, and heartbeats queue behind it. So it is what the rate allows in this time. */
+    private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** WIRE: etcd ends a body that pauses for 5 s. This times {@link TransportConfig#MAX_CONCURRENT_SNAPSHOTS} is less. */
+    private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final Clock clock;
+    private final int maxConcurrent;
+    private final Set<Ticket> waiting = new LinkedHashSet<>();
+    private final Map<Object, Ticket> running = new HashMap<>();
+
+    private long bytesPerSecond;
+
+    /** Until when the rate has been used up. */
+    private long usedUntilNanos;
+
+    public SnapshotScheduler(TransportConfig config, Clock clock) {
+        this.clock = clock;
+        maxConcurrent = config.concurrentSnapshots();
+        setRate(config.snapshotRate());
+    }
+
+    /** The limit in bytes per second; 0 for none. */
+    public synchronized long rate() {
+        return bytesPerSecond;
+    }
+
+    /** As {@code RaftTransport.setSnapshotRate}. */
+    public synchronized void setRate(long rate) {
+        TransportConfig.errorInSnapshotRate(rate).ifPresent(error -> {
+            throw new IllegalArgumentException(error);
+        });
+        bytesPerSecond = rate;
+        usedUntilNanos = clock.nanoTime();
+    }
+
+    /**
+     * The most bytes to {@linkplain #reserve reserve} at once.
+     *
+     * @param atLeastNanos for how long a piece should last, if the sender can have only few in flight
+     */
+    public synchronized int pieceBytes(long atLeastNanos) {
+        long nanos = Math.max(PIECE_NANOS, Math.min(atLeastNanos, MAX_PIECE_NANOS));
+        return bytesPerSecond == 0 ? Integer.MAX_VALUE : (int) (bytesPerSecond / 1e9 * nanos);
+    }
+
+    /** Counts bytes against the rate, and returns after how many nanoseconds they may be sent. Each sender reserves one piece at a time. */
+    public synchronized long reserve(int bytes) {
+        if (bytesPerSecond == 0) {
+            return 0;
+        }
+        long now = clock.nanoTime();
+        long wait = Math.max(usedUntilNanos - now, -BURST_NANOS);
+        usedUntilNanos = now + wait + (long) (1e9 * bytes / bytesPerSecond);
+        return Math.max(0, wait);
+    }
+
+    /** A snapshot's place in the queue. */
+    final class Ticket {
+        private final Object key;
+        private final Runnable start;
+
+        /** @param key two snapshots with equal keys are not sent at the same time */
+        Ticket(Object key, Runnable start) {
+            this.key = key;
+            this.start = start;
+        }
+
+        /** Starts the snapshot, now or when its turn has come. */
+        void enqueue() {
+            synchronized (SnapshotScheduler.this) {
+                waiting.add(this);
+            }
+            startNext();
+        }
+
+        /** The snapshot has ended, or no longer waits. */
+        void release() {
+            synchronized (SnapshotScheduler.this) {
+                waiting.remove(this);
+                running.remove(key, this);
+            }
+            startNext();
+        }
+    }
+
+    private void startNext() {
+        takeNext().ifPresent(next -> next.start.run());
+    }
+
+    private synchronized Optional<Ticket> takeNext() {
+        Optional<Ticket> next = waiting.stream()
+                .filter(each -> running.size() < maxConcurrent && !running.containsKey(each.key))
+                .findFirst();
+        next.ifPresent(ticket -> {
+            waiting.remove(ticket);
+            running.put(ticket.key, ticket);
+        });
+        return next;
+    }
+
+    @Override
+    public synchronized String toString() {
+        return running.size() + " of " + maxConcurrent + " snapshots are being sent, " + waiting.size() + " wait";
+    }
+}

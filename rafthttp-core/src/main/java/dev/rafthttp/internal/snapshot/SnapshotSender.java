@@ -1,0 +1,198 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. Each waits for its turn, and then goes as a resumable
+ * upload, or as one post if the peer takes no uploads. Any thread.
+ */
+public final class SnapshotSender {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
+
+    private final PeerEnvironment environment;
+    private final Peer peer;
+    private final SnapshotScheduler scheduler;
+    private final SnapshotClient client;
+    private final Set<Job> underWay = new CopyOnWriteArraySet<>();
+
+    /** The receiver has one upload for each. */
+    private record Key(MemberId peer, long term, long index) {}
+
+    public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
+        this.environment = environment;
+        this.peer = peer;
+        this.scheduler = scheduler;
+        this.client = client;
+    }
+
+    /** Does what {@code RaftTransport.sendSnapshot} says. */
+    public CompletionStage<Void> send(Message message, InputStream data, long size) {
+        Job job;
+        try {
+            job = new Job(message, data, size, peer.sendingSnapshot(message, underWay.size()));
+        } catch (RaftTransportException e) {
+            return unsent(data, e);
+        }
+        underWay.add(job);
+        job.ticket.enqueue();
+        if (peer.isClosed()) {
+            close();
+        }
+        return job.outcome.minimalCompletionStage();
+    }
+
+    /** Closes the data of a snapshot that is not sent. */
+    public static CompletionStage<Void> unsent(Closeable data, RaftTransportException cause) {
+        close(data);
+        return CompletableFuture.failedStage(cause);
+    }
+
+    /** Closes snapshot data. A failure changes nothing about the snapshot. */
+    public static void close(Closeable data) {
+        try {
+            data.close();
+        } catch (IOException | RuntimeException | Error e) {
+            LOG.debug("the data of a snapshot was not closed cleanly", e);
+        }
+    }
+
+    /** Ends the snapshots that are under way. Call after the peer was closed, so that no more begin. */
+    public void close() {
+        underWay.forEach(job -> job.end(
+                new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
+    }
+
+    /** Leaves the URLs that are no longer the peer's. */
+    public void leaveUnlisted() {
+        underWay.forEach(Job::leaveUnlisted);
+    }
+
+    /** One snapshot, from the queue to its outcome. */
+    private final class Job {
+        private final Message message;
+        private final InputStream data;
+        private final long size;
+        private final SnapshotDelivery delivery;
+        private final SnapshotScheduler.Ticket ticket;
+        private final CompletableFuture<Void> outcome = new CompletableFuture<>();
+
+        // Guarded by this.
+        private @Nullable SnapshotTransfer transfer;
+        private @Nullable RaftTransportException endCause;
+
+        Job(Message message, InputStream data, long size, SnapshotDelivery delivery) {
+            this.message = message;
+            this.data = data;
+            this.size = size;
+            this.delivery = delivery;
+            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+            ticket = peer.dialect() == Dialect.PUSH
+                    ? scheduler.new Ticket(new Key(peer.id(), metadata.getTerm(), metadata.getIndex()), this::upload)
+                    : scheduler.new Ticket(this, this::post);
+            delivery.meter().setTotal(size < 0 ? -1 : size + message.getSerializedSize() + Long.BYTES);
+        }
+
+        private void upload() {
+            run(() -> new SnapshotUpload(
+                    environment, peer, scheduler, client, message, data, size, delivery, this::post));
+        }
+
+        private void post() {
+            run(() -> client.post(message, data, size, delivery, scheduler));
+        }
+
+        private void run(Supplier<SnapshotTransfer> way) {
+            SnapshotTransfer next;
+            try {
+                if (!client.isRunning()) {
+                    throw new PeerUnreachableException("no snapshot is sent to peer " + peer.id()
+                            + " before the transport is started, or after it is closed");
+                }
+                delivery.pickUrl();
+                next = adopt(way.get());
+            } catch (RaftTransportException e) {
+                fail(e);
+                return;
+            } catch (RuntimeException | Error e) {
+                // Raft sends the peer nothing else until it is told how the snapshot ended.
+                fail(new PeerUnreachableException("the snapshot to peer " + peer.id() + " cannot be sent: " + e, e));
+                return;
+            }
+            next.send().whenComplete((done, failure) -> finish(failure == null ? null : Failures.cause(failure)));
+        }
+
+        private synchronized SnapshotTransfer adopt(SnapshotTransfer next) {
+            if (endCause != null) {
+                throw endCause;
+            }
+            transfer = next;
+            return next;
+        }
+
+        void end(RaftTransportException cause) {
+            SnapshotTransfer current;
+            synchronized (this) {
+                endCause = cause;
+                current = transfer;
+            }
+            if (current == null) {
+                fail(cause);
+            } else {
+                current.end(cause);
+            }
+        }
+
+        void leaveUnlisted() {
+            SnapshotTransfer current;
+            synchronized (this) {
+                current = transfer;
+            }
+            if (current != null && !delivery.isUrlListed()) {
+                current.moved(new PeerUnreachableException("peer " + peer.id() + " is no longer at " + delivery.url()));
+            }
+        }
+
+        /** Fails the snapshot while no transfer has its data. */
+        private void fail(RaftTransportException cause) {
+            close(data);
+            delivery.failed(cause);
+            finish(cause);
+        }
+
+        private void finish(@Nullable Throwable failure) {
+            underWay.remove(this);
+            // Not on this stack: a long queue of snapshots that all fail at once would overflow it.
+            environment.executor().execute(ticket::release);
+            if (failure == null) {
+                outcome.complete(null);
+            } else {
+                outcome.completeExceptionally(failure);
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "snapshots to peer " + peer.id() + ", " + underWay.size() + " under way";
+    }
+}

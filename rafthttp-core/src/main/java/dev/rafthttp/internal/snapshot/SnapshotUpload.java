@@ -1,0 +1,614 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
+import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.internal.stats.SnapshotMeter;
+import dev.rafthttp.internal.util.Backoff;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.AsyncSnapshotData;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends one snapshot as a resumable upload. Every failure has the same cure: give up the requests in flight, offer the snapshot
+ * again, check that the bytes which the receiver has are ours, and go on behind them. That is repeated until nothing has moved for
+ * the snapshot timeout.
+ *
+ * <p>Any thread. The state belongs to {@link #owner}, which hashes megabytes and therefore never runs on a caller's thread. After
+ * each event, {@link #advance} does whatever the state calls for.
+ */
+final class SnapshotUpload implements SnapshotTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotUpload.class);
+
+    /** For each of the peer's URLs, before it has accepted an offer. A peer that is down must not keep a place in the queue. */
+    private static final int FIRST_TRIES = 3;
+
+    /** If the transfer goes back more often, it will do so for ever. */
+    private static final int MAX_REWINDS = 3;
+
+    /** For how many snapshot timeouts a receiver may say that it is still at work. */
+    private static final int PENDING_TIMEOUTS = 20;
+
+    private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private enum Phase {
+        OFFER,
+        /** Reads up to the receiver's offset, to compare the digests. */
+        MATCH,
+        SEND,
+        COMPLETE,
+        /** Deletes the other data that the receiver has. */
+        CANCEL,
+        OVER
+    }
+
+    private final PeerEnvironment environment;
+    private final Scheduler scheduler;
+    private final Peer peer;
+    private final SnapshotScheduler pacing;
+    private final SnapshotClient client;
+    private final SnapshotMetadata metadata;
+    private final InputStream data;
+    private final SnapshotDelivery delivery;
+    private final SnapshotMeter meter;
+    private final Runnable fallback;
+    private final Executor owner;
+    private final UploadBuffer buffer;
+    private final UploadWindow window;
+    private final Backoff backoff;
+    private final LogLimiter retryLog;
+    private final Set<Exchange> inFlight = new LinkedHashSet<>();
+    private final CompletableFuture<Void> outcome = new CompletableFuture<>();
+
+    private Phase phase = Phase.OFFER;
+
+    /** The response to the last offer; null until one is accepted. */
+    private @Nullable Accepted upload;
+
+    /** The offset of the next part. */
+    private long sent;
+
+    /** The size of the next part, if the rate limit has counted it already; otherwise 0. */
+    private int reserved;
+
+    private boolean isReading;
+    private boolean awaitsData;
+
+    /** No request begins until this timer has run. */
+    private @Nullable Pause pause;
+
+    /** Whether a request to complete may have arrived, so that Raft may have the message. */
+    private boolean mayBeDelivered;
+
+    private Cancellable ticks = Cancellable.NONE;
+    private long progressNanos;
+    private long heardNanos;
+    private long workNanos;
+
+    /** The highest offset since the last rewind. Only to get beyond it is progress. */
+    private long furthest;
+
+    private int patience = 1;
+    private int failures;
+    private int rewinds;
+    private @Nullable RaftTransportException lastError;
+    private @Nullable RaftTransportException failure;
+
+    /** @param fallback takes over, with the data untouched, if the peer takes no uploads. This transfer then has no outcome */
+    SnapshotUpload(
+            PeerEnvironment environment,
+            Peer peer,
+            SnapshotScheduler pacing,
+            SnapshotClient client,
+            Message message,
+            InputStream data,
+            long size,
+            SnapshotDelivery delivery,
+            Runnable fallback) {
+        this.environment = environment;
+        this.scheduler = environment.scheduler();
+        this.peer = peer;
+        this.pacing = pacing;
+        this.client = client;
+        this.metadata = message.getSnapshot().getMetadata();
+        this.data = data;
+        this.delivery = delivery;
+        this.meter = delivery.meter();
+        this.fallback = fallback;
+        int maxPartBytes = UploadRequest.maxPartBytes(environment.received().maxBytes());
+        owner = new LimitedExecutor(environment.executor(), 1);
+        buffer = new UploadBuffer(message, data, size, (UploadRequest.MAX_PARTS + 1) * maxPartBytes);
+        window = new UploadWindow(maxPartBytes);
+        backoff = new Backoff(MIN_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
+        retryLog = new LogLimiter(scheduler::nanoTime);
+    }
+
+    @Override
+    public CompletionStage<Void> send() {
+        post(() -> {
+            progressed();
+            meter.enter(State.RESUMING);
+            ticks = scheduler.repeat(() -> post(this::checkTimeouts), TICK_NANOS, TICK_NANOS);
+        });
+        return outcome;
+    }
+
+    @Override
+    public void end(RaftTransportException cause) {
+        post(() -> fail(cause));
+    }
+
+    @Override
+    public void moved(RaftTransportException cause) {
+        post(() -> retry(RetryReason.CONNECTION, cause));
+    }
+
+    private void post(Runnable event) {
+        owner.execute(() -> handle(event));
+    }
+
+    private void handle(Runnable event) {
+        try {
+            if (phase != Phase.OVER) {
+                event.run();
+                advance();
+            }
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            fail(error("cannot be sent: " + e, e));
+        }
+    }
+
+    private void advance() {
+        if (phase == Phase.MATCH) {
+            match();
+        }
+        if (phase == Phase.SEND) {
+            sendParts();
+        }
+        if (phase == Phase.MATCH || phase == Phase.SEND) {
+            read();
+        } else if (phase != Phase.OVER && pause == null && inFlight.isEmpty()) {
+            start(controlRequest());
+        }
+    }
+
+    private UploadRequest controlRequest() {
+        if (phase == Phase.OFFER) {
+            return new Offer(metadata.getTerm(), metadata.getIndex(), buffer.length());
+        }
+        if (phase == Phase.CANCEL) {
+            return new Cancel(accepted().id());
+        }
+        mayBeDelivered = true;
+        return new Complete(accepted().id(), buffer.end(), buffer.digestBefore(buffer.end()));
+    }
+
+    private Accepted accepted() {
+        return Objects.requireNonNull(upload);
+    }
+
+    // Reading.
+
+    private void read() {
+        if (isReading || awaitsData || !buffer.wantsRead()) {
+            return;
+        }
+        if (data instanceof AsyncSnapshotData arriving && !arriving.isReadable(() -> post(() -> awaitsData = false))) {
+            awaitsData = true;
+            return;
+        }
+        Callable<Integer> read = buffer.prepareRead();
+        isReading = true;
+        environment.executor().execute(() -> {
+            try {
+                int count = read.call();
+                afterRead(() -> filled(count));
+            } catch (Exception | Error e) {
+                afterRead(() -> unreadable(e));
+            }
+        });
+    }
+
+    private void afterRead(Runnable event) {
+        owner.execute(() -> {
+            isReading = false;
+            if (phase == Phase.OVER) {
+                completeOutcome();
+            } else {
+                handle(event);
+            }
+        });
+    }
+
+    private void filled(int count) {
+        try {
+            buffer.filled(count);
+            meter.setTotal(buffer.length());
+            progressed();
+        } catch (IOException e) {
+            unreadable(e);
+        }
+    }
+
+    private void unreadable(Throwable cause) {
+        String why = cause instanceof IOException ? cause.getMessage() : "reading the snapshot data failed: " + cause;
+        fail(error("was not sent completely: " + why, cause));
+    }
+
+    // Resuming.
+
+    private void onAccepted(Accepted accepted) {
+        if (mayBeDelivered && accepted.offset() != buffer.end()) {
+            // To send it again could deliver it twice.
+            fail(error("may or may not have been taken: the peer has lost the upload while it completed it", null));
+            return;
+        }
+        mayBeDelivered = false;
+        upload = accepted;
+        delivery.begun();
+        window.limitParts(accepted.maxPartBytes());
+        phase = Phase.MATCH;
+    }
+
+    private void match() {
+        long offset = accepted().offset();
+        if (offset < buffer.start() && (isReading || !rewind())) {
+            return;
+        }
+        while (offset > buffer.end() && buffer.isFull() && !buffer.isAllRead()) {
+            buffer.release(buffer.end());
+        }
+        if (offset <= buffer.end()
+                && buffer.digestBefore(offset).equals(accepted().sha256())) {
+            resume(offset);
+        } else if (offset <= buffer.end() || buffer.isAllRead()) {
+            phase = Phase.CANCEL;
+            retry(
+                    RetryReason.DATA_CHANGED,
+                    error("differs from the " + offset + " bytes that the peer has of it", null));
+        }
+    }
+
+    private boolean rewind() {
+        if (!buffer.canRewind() || rewinds++ == MAX_REWINDS) {
+            String why = buffer.canRewind()
+                    ? "has begun again " + MAX_REWINDS + " times"
+                    : "has to begin again, but its data is a stream";
+            fail(error(why + afterLastError(), lastError));
+            return false;
+        }
+        buffer.rewind();
+        furthest = 0;
+        return true;
+    }
+
+    private void resume(long offset) {
+        if (offset > furthest && failures == 0) {
+            LOG.info(
+                    "peer {} has {} bytes of the snapshot of term {} and index {} already",
+                    peer.id(),
+                    offset,
+                    metadata.getTerm(),
+                    metadata.getIndex());
+        }
+        reached(offset);
+        meter.resumed(offset);
+        sent = offset;
+        phase = Phase.SEND;
+    }
+
+    // Sending.
+
+    private void sendParts() {
+        while (pause == null && window.allows(inFlight.size(), sent - buffer.start()) && reserveNext()) {
+            Part part = Part.of(accepted().id(), sent, buffer.slice(sent, sent + reserved));
+            delivery.wrote(reserved);
+            sent += reserved;
+            reserved = 0;
+            start(part);
+        }
+        if (buffer.isAllRead() && buffer.start() == buffer.end()) {
+            meter.enter(State.COMPLETING);
+            phase = Phase.COMPLETE;
+        }
+    }
+
+    /** Decides the size of the next part, and returns whether it may be sent now. */
+    private boolean reserveNext() {
+        if (reserved > 0) {
+            return true;
+        }
+        int wanted =
+                Math.min(window.partBytes(), pacing.pieceBytes(2 * window.roundTripNanos() / UploadRequest.MAX_PARTS));
+        long available = buffer.end() - sent;
+        // As Nagle's algorithm: a short part goes only while nothing else is in flight.
+        if (available == 0 || (available < wanted && !buffer.isAllRead() && !inFlight.isEmpty())) {
+            return false;
+        }
+        reserved = (int) Math.min(wanted, available);
+        long wait = pacing.reserve(reserved);
+        if (wait > 0) {
+            pause = new Pause(wait);
+        }
+        return wait == 0;
+    }
+
+    /** The receiver has everything before an offset. */
+    private void reached(long offset) {
+        buffer.release(offset);
+        if (offset > furthest) {
+            furthest = offset;
+            backoff.reset();
+            progressed();
+        }
+    }
+
+    private void progressed() {
+        progressNanos = scheduler.nanoTime();
+        workNanos = progressNanos;
+    }
+
+    private final class Pause {
+        private final Cancellable timer;
+
+        Pause(long nanos) {
+            timer = scheduler.schedule(() -> post(() -> pause = equals(pause) ? null : pause), nanos);
+        }
+    }
+
+    // Requests.
+
+    private void start(UploadRequest request) {
+        if (inFlight.isEmpty()) {
+            heardNanos = scheduler.nanoTime();
+        }
+        Exchange exchange = new Exchange(request);
+        inFlight.add(exchange);
+        exchange.abort = client.request(delivery.url(), request, exchange);
+    }
+
+    private final class Exchange implements SnapshotClient.Outcome {
+        private final UploadRequest request;
+        private final long startNanos = scheduler.nanoTime();
+        private Cancellable abort = Cancellable.NONE;
+
+        Exchange(UploadRequest request) {
+            this.request = request;
+        }
+
+        private void ended(Runnable event) {
+            post(() -> {
+                if (inFlight.remove(this)) {
+                    heardNanos = scheduler.nanoTime();
+                    event.run();
+                }
+            });
+        }
+
+        @Override
+        public void responded(UploadResponse response) {
+            long took = scheduler.nanoTime() - startNanos;
+            ended(() -> onResponse(request, response, took));
+        }
+
+        @Override
+        public void refused(Refusal refusal, RaftTransportException cause) {
+            ended(() -> onRefusal(refusal, cause));
+        }
+
+        @Override
+        public void unsupported(RaftTransportException cause) {
+            ended(() -> {
+                if (upload == null) {
+                    stop();
+                    fallback.run();
+                } else {
+                    // A proxy that has no route while the peer restarts.
+                    retry(RetryReason.CONNECTION, cause);
+                }
+            });
+        }
+
+        @Override
+        public void failed(RaftTransportException cause) {
+            ended(() -> {
+                if (cause instanceof FrameTooLargeException && request instanceof Part part) {
+                    window.limitParts(part.bytes() / 2);
+                    retry(RetryReason.PART_TOO_LARGE, cause);
+                } else {
+                    retry(RetryReason.CONNECTION, cause);
+                }
+            });
+        }
+    }
+
+    private void onResponse(UploadRequest request, UploadResponse response, long tookNanos) {
+        if (response == Status.PENDING) {
+            workNanos = scheduler.nanoTime();
+            pause = new Pause(MIN_PAUSE_NANOS);
+        } else if (response instanceof Accepted accepted) {
+            window.confirmed(0, tookNanos);
+            onAccepted(accepted);
+        } else if (request instanceof Part part) {
+            patience = 1;
+            window.confirmed(part.bytes(), tookNanos);
+            // The receiver appends in order, so it has the parts before this one too.
+            long stored = Math.max(buffer.start(), part.offset() + part.bytes());
+            meter.add(stored - buffer.start());
+            reached(stored);
+        } else if (request instanceof Complete) {
+            delivery.delivered();
+            finish();
+        } else if (buffer.canRewind()) {
+            phase = Phase.OFFER;
+        } else {
+            rewind();
+        }
+    }
+
+    private void onRefusal(Refusal refusal, RaftTransportException cause) {
+        switch (refusal) {
+            case PART_DAMAGED -> retry(RetryReason.DAMAGED, cause);
+            case DIGEST_MISMATCH -> {
+                mayBeDelivered = false;
+                phase = Phase.OFFER;
+                retry(RetryReason.DAMAGED, cause);
+            }
+            case UNKNOWN_UPLOAD, OFFSET_MISMATCH -> {
+                phase = Phase.OFFER;
+                retry(RetryReason.UPLOAD_LOST, cause);
+            }
+            case NOT_RUNNING, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
+                retry(RetryReason.BUSY, cause);
+            default -> {
+                delivery.begun();
+                delivery.refused(cause);
+                fail(cause);
+            }
+        }
+    }
+
+    // Failures.
+
+    private void checkTimeouts() {
+        long now = scheduler.nanoTime();
+        long timeout = environment.config().snapshotTimeout().toNanos();
+        long silence = patience
+                * peer.detector()
+                        .closeNanos(environment.config().streamTimeout().toNanos());
+        if (now - workNanos > timeout || (now - progressNanos) / PENDING_TIMEOUTS > timeout) {
+            fail(error(
+                    "has made no progress for " + TimeUnit.NANOSECONDS.toMillis(now - progressNanos) + " ms, at byte "
+                            + buffer.start() + afterLastError(),
+                    lastError));
+        } else if (!inFlight.isEmpty() && now - heardNanos > silence) {
+            patience = 2;
+            window.timedOut();
+            retry(
+                    RetryReason.TIMEOUT,
+                    error("got no response for " + TimeUnit.NANOSECONDS.toMillis(now - heardNanos) + " ms", null));
+        } else {
+            meter.reportIfDue();
+        }
+    }
+
+    private void retry(RetryReason reason, RaftTransportException cause) {
+        lastError = cause;
+        if (++failures >= FIRST_TRIES * peer.urls().urls().size() && upload == null) {
+            fail(cause);
+            return;
+        }
+        abortRequests();
+        if (reason == RetryReason.CONNECTION || reason == RetryReason.TIMEOUT) {
+            delivery.changeUrl();
+        }
+        if (phase == Phase.MATCH || phase == Phase.SEND) {
+            phase = Phase.OFFER;
+        }
+        if (phase != Phase.COMPLETE) {
+            meter.enter(State.RESUMING);
+        }
+        window.failed();
+        pause = new Pause(backoff.nextNanos());
+        meter.retried(reason, String.valueOf(cause.getMessage()));
+        long suppressed = upload == null ? -1 : retryLog.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "the snapshot to peer {} was interrupted at byte {} ({}), and is resumed: {}; {} more since the last such line",
+                    peer.id(),
+                    buffer.start(),
+                    reason.label(),
+                    cause.getMessage(),
+                    suppressed);
+        }
+    }
+
+    private void abortRequests() {
+        List<Exchange> aborted = List.copyOf(inFlight);
+        inFlight.clear();
+        aborted.forEach(exchange -> exchange.abort.cancel());
+        reserved = 0;
+        if (pause != null) {
+            pause.timer.cancel();
+        }
+    }
+
+    private String afterLastError() {
+        return lastError == null ? "" : "; the last error: " + lastError.getMessage();
+    }
+
+    private RaftTransportException error(String what, @Nullable Throwable cause) {
+        String message = "the snapshot to peer " + peer.id() + " " + what;
+        return cause == null ? new PeerUnreachableException(message) : new PeerUnreachableException(message, cause);
+    }
+
+    private void fail(RaftTransportException cause) {
+        if (phase != Phase.OVER) {
+            failure = cause;
+            delivery.failed(cause);
+            finish();
+        }
+    }
+
+    private void stop() {
+        phase = Phase.OVER;
+        ticks.cancel();
+        abortRequests();
+    }
+
+    private void finish() {
+        stop();
+        // This should end a read that blocks.
+        SnapshotSender.close(data);
+        if (!isReading) {
+            completeOutcome();
+        }
+    }
+
+    private void completeOutcome() {
+        if (failure == null) {
+            outcome.complete(null);
+        } else {
+            outcome.completeExceptionally(failure);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "upload of a " + delivery;
+    }
+}

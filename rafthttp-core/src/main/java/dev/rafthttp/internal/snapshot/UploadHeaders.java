@@ -1,0 +1,146 @@
+package dev.rafthttp.internal.snapshot;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.util.LogText;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The headers of uploads. Those without our prefix are from the IETF's resumable uploads and RFC 9530, in the syntax of RFC 8941. */
+public final class UploadHeaders {
+    /** In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. */
+    public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
+
+    /** In the response to an offer: the digest of the bytes before {@link #OFFSET}. */
+    public static final String STORED_DIGEST = "X-Rafthttp-Stored-Digest";
+
+    public static final String LENGTH = "Upload-Length";
+    public static final String OFFSET = "Upload-Offset";
+    public static final String COMPLETE = "Upload-Complete";
+    public static final String LIMIT = "Upload-Limit";
+    public static final String CONTENT_DIGEST = "Content-Digest";
+    public static final String REPR_DIGEST = "Repr-Digest";
+
+    /** The content type of a part. */
+    public static final String PARTIAL_UPLOAD = "application/partial-upload";
+
+    public static final String TRUE = "?1";
+    public static final String FALSE = "?0";
+
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,15}");
+    private static final Pattern TERM_AND_INDEX = Pattern.compile("(\\d{1,20})-(\\d{1,20})");
+    private static final Pattern LOCATION = Pattern.compile(".*" + Protocol.UPLOADS_PATH + "/([A-Za-z0-9-]{1,64})");
+    private static final Pattern MAX_APPEND_SIZE = member("max-append-size=(\\d{1,15})");
+    private static final Pattern CRC32C = member("crc32c=:([A-Za-z0-9+/]{6})(?:==)?:");
+    private static final Pattern SHA_256 = member("sha-256=:([A-Za-z0-9+/]{43})=?:");
+
+    private final Function<String, @Nullable String> header;
+
+    /**
+     * Reads headers. Each method throws {@link IllegalArgumentException} if its header is missing or malformed.
+     *
+     * @param header gives a header by its name; null if there is none
+     */
+    public UploadHeaders(Function<String, @Nullable String> header) {
+        this.header = header;
+    }
+
+    /** One member of a dictionary, among any others. */
+    private static Pattern member(String form) {
+        return Pattern.compile("(?:.*,\\s*)?" + form + "\\s*(?:[,;].*)?");
+    }
+
+    public static String snapshot(Offer offer) {
+        return Long.toUnsignedString(offer.term()) + "-" + Long.toUnsignedString(offer.index());
+    }
+
+    public static String location(String id) {
+        return Protocol.UPLOADS_PATH + "/" + id;
+    }
+
+    public static String limit(int maxPartBytes) {
+        return "max-append-size=" + maxPartBytes;
+    }
+
+    public static String crc32c(int checksum) {
+        return "crc32c=:"
+                + Base64.getEncoder()
+                        .encodeToString(ByteBuffer.allocate(Integer.BYTES)
+                                .putInt(checksum)
+                                .array()) + ":";
+    }
+
+    public static String sha256(ByteString digest) {
+        return "sha-256=:" + Base64.getEncoder().encodeToString(digest.toByteArray()) + ":";
+    }
+
+    /** The offer of a request. */
+    public Offer offer() {
+        String expected = "TERM-INDEX, both decimal and below 2^64";
+        Matcher name = match(SNAPSHOT, TERM_AND_INDEX, expected);
+        long length = header.apply(LENGTH) == null ? -1 : number(LENGTH);
+        try {
+            return new Offer(Long.parseUnsignedLong(name.group(1)), Long.parseUnsignedLong(name.group(2)), length);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(SNAPSHOT + " " + name.group() + ": expected " + expected, e);
+        }
+    }
+
+    /** The response to an offer. */
+    public Accepted accepted() {
+        long limit = Long.parseLong(
+                match(LIMIT, MAX_APPEND_SIZE, "max-append-size=BYTES").group(1));
+        return new Accepted(match("Location", LOCATION, location("ID")).group(1), offset(), digest(STORED_DIGEST), (int)
+                Math.min(limit, UploadRequest.MAX_PART_BYTES));
+    }
+
+    /** Whether a {@code PATCH} completes its upload. */
+    public boolean isComplete() {
+        String value = header.apply(COMPLETE);
+        if (!TRUE.equals(value) && !FALSE.equals(value)) {
+            throw invalid(COMPLETE, TRUE + " or " + FALSE);
+        }
+        return TRUE.equals(value);
+    }
+
+    public long offset() {
+        return number(OFFSET);
+    }
+
+    /** The checksum of a part. */
+    public int checksum() {
+        return ByteBuffer.wrap(Base64.getDecoder()
+                        .decode(match(CONTENT_DIGEST, CRC32C, "crc32c=:BASE64:").group(1)))
+                .getInt();
+    }
+
+    /** The SHA-256 in a header. */
+    public ByteString digest(String name) {
+        return ByteString.copyFrom(Base64.getDecoder()
+                .decode(match(name, SHA_256, "sha-256=:BASE64:").group(1)));
+    }
+
+    private long number(String name) {
+        return Long.parseLong(
+                match(name, NUMBER, "a decimal number of up to 15 digits").group());
+    }
+
+    private Matcher match(String name, Pattern form, String expected) {
+        Matcher matcher = form.matcher(Objects.requireNonNullElse(header.apply(name), ""));
+        if (!matcher.matches()) {
+            throw invalid(name, expected);
+        }
+        return matcher;
+    }
+
+    private IllegalArgumentException invalid(String name, String expected) {
+        return new IllegalArgumentException(name + " " + LogText.quoted(header.apply(name)) + ": expected " + expected);
+    }
+}

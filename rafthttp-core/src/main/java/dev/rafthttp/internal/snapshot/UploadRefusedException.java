@@ -1,0 +1,20 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.internal.protocol.Refusal;
+import java.io.IOException;
+
+/** An upload cannot go on. The message goes to the sender. */
+final class UploadRefusedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final Refusal refusal;
+
+    UploadRefusedException(Refusal refusal, String why) {
+        super(why);
+        this.refusal = refusal;
+    }
+
+    Refusal refusal() {
+        return refusal;
+    }
+}

@@ -1,0 +1,26 @@
+package dev.rafthttp.internal.snapshot;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.internal.protocol.Refusal;
+
+/** The response of a member to an {@link UploadRequest}. */
+public sealed interface UploadResponse {
+    /**
+     * An offer is accepted.
+     *
+     * @param offset how many bytes the receiver has
+     * @param sha256 of these bytes
+     */
+    record Accepted(String id, long offset, ByteString sha256, int maxPartBytes) implements UploadResponse {}
+
+    /** A response without details. */
+    enum Status implements UploadResponse {
+        /** The part is stored, the snapshot is taken, or the upload is deleted. */
+        DONE,
+        /** The receiver is at work. The sender repeats its request. */
+        PENDING
+    }
+
+    /** @param why for people, with the numbers */
+    record Refused(Refusal refusal, String why) implements UploadResponse {}
+}

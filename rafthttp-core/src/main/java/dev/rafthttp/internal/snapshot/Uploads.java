@@ -1,0 +1,220 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
+import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The resumable uploads that a member receives. An upload that is over is remembered for the snapshot timeout, for a sender that has
+ * missed the outcome.
+ *
+ * <p>Any thread. The state belongs to {@link #owner}, which writes to the disk and therefore never runs on a caller's thread.
+ */
+public final class Uploads {
+    private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
+
+    /** Each snapshot may leave a file. Those of a sender that cost it less than so many bytes are limited in number. */
+    private static final int SMALL_BYTES = 256 << 10;
+
+    private static final int MAX_SMALL = 64;
+    private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final PeerEnvironment environment;
+    private final SnapshotReceiver receiver;
+    private final Executor owner;
+    private final UploadFolder folder;
+    private final List<InboundUpload> uploads = new ArrayList<>();
+    private final List<Cancellable> timers = new ArrayList<>();
+
+    /** Also read by {@link #knows}. */
+    private final Map<String, InboundUpload> byId = new ConcurrentHashMap<>();
+
+    private boolean closed;
+
+    /**
+     * Nothing runs before {@link #start}.
+     *
+     * @param store whose folder and quota the uploads use
+     * @param receiver takes each upload when it is complete and verified
+     */
+    public Uploads(PeerEnvironment environment, FileSnapshotStore store, SnapshotReceiver receiver) {
+        this.environment = environment;
+        this.receiver = receiver;
+        owner = new LimitedExecutor(environment.executor(), 1);
+        folder = new UploadFolder(store, path -> uploads.stream().anyMatch(upload -> upload.uses(path)));
+    }
+
+    /** Cleans the folder, now and from time to time. Call once, before the first request. */
+    public void start() {
+        owner.execute(() -> {
+            if (!closed) {
+                cleanUp(true);
+                every(Math.max(1, timeoutNanos() / 4), this::dropIdle);
+                every(EXPIRY_PERIOD_NANOS, () -> cleanUp(false));
+            }
+        });
+    }
+
+    private void every(long nanos, Runnable event) {
+        timers.add(environment.scheduler().repeat(() -> owner.execute(event), nanos, nanos));
+    }
+
+    private long timeoutNanos() {
+        return environment.config().snapshotTimeout().toNanos();
+    }
+
+    /** The largest body of a part. */
+    public int maxPartBytes() {
+        return UploadRequest.maxPartBytes(environment.received().maxBytes());
+    }
+
+    /** Whether a peer has an upload with an ID, so that the body of a part is worth reading. */
+    public boolean knows(Peer sender, String id) {
+        InboundUpload upload = byId.get(id);
+        return upload != null && upload.sender().id().equals(sender.id());
+    }
+
+    /** The refusal of a request to an upload that is not {@linkplain #knows known}. */
+    public static Refused unknown() {
+        return new Refused(
+                Refusal.UNKNOWN_UPLOAD, "it has expired or been offered again, or this member has restarted");
+    }
+
+    /**
+     * Handles a request of a peer, without blocking.
+     *
+     * @param responder told once. Must not throw. The body of a part is kept until then
+     */
+    public void handle(Peer sender, UploadRequest request, Consumer<UploadResponse> responder) {
+        owner.execute(() -> dispatch(sender, request, responder));
+    }
+
+    private void dispatch(Peer sender, UploadRequest request, Consumer<UploadResponse> responder) {
+        InboundUpload upload;
+        try {
+            upload = find(sender, request);
+        } catch (UploadRefusedException e) {
+            responder.accept(new Refused(e.refusal(), String.valueOf(e.getMessage())));
+            return;
+        } catch (IOException | RuntimeException e) {
+            responder.accept(new Refused(Refusal.SNAPSHOT_NOT_SAVED, e.toString()));
+            return;
+        }
+        upload.handle(
+                request,
+                response -> {
+                    if (response instanceof Accepted accepted) {
+                        byId.values().remove(upload);
+                        byId.put(accepted.id(), upload);
+                    }
+                    responder.accept(response);
+                },
+                () -> dispatch(sender, request, responder));
+    }
+
+    private InboundUpload find(Peer sender, UploadRequest request) throws IOException {
+        if (closed) {
+            throw new UploadRefusedException(Refusal.NOT_RUNNING, "closed");
+        }
+        // The peer of such an upload has been removed, and perhaps added again.
+        uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
+        if (request instanceof ToUpload named) {
+            if (!knows(sender, named.id())) {
+                throw new UploadRefusedException(
+                        Refusal.UNKNOWN_UPLOAD, unknown().why());
+            }
+            return Objects.requireNonNull(byId.get(named.id()));
+        }
+        if (sender.isPaused() || sender.isClosed()) {
+            throw new UploadRefusedException(
+                    Refusal.SNAPSHOT_NOT_PROCESSED,
+                    "peer " + sender.id() + (sender.isClosed() ? " has been removed" : " is paused"));
+        }
+        Offer offer = (Offer) request;
+        Path path = folder.pathOf(sender.id(), offer.term(), offer.index());
+        Optional<InboundUpload> active =
+                uploads.stream().filter(upload -> upload.uses(path)).findAny();
+        return active.isPresent() ? active.get() : begin(sender, offer);
+    }
+
+    private InboundUpload begin(Peer sender, Offer offer) throws IOException {
+        List<InboundUpload> own = uploads.stream()
+                .filter(upload -> upload.sender().id().equals(sender.id()))
+                .toList();
+        if (own.stream().filter(InboundUpload::isActive).count() >= Peer.MAX_SNAPSHOTS) {
+            throw new UploadRefusedException(
+                    Refusal.SNAPSHOTS_TOO_MANY, Peer.MAX_SNAPSHOTS + " from peer " + sender.id() + " already");
+        }
+        if (own.stream().filter(upload -> upload.received() < SMALL_BYTES).count() >= MAX_SMALL) {
+            throw new UploadRefusedException(
+                    Refusal.SNAPSHOTS_TOO_MANY,
+                    MAX_SMALL + " small ones from peer " + sender.id() + " within "
+                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
+        }
+        LOG.info(
+                "receiving the snapshot of term {} and index {} from member {}",
+                offer.term(),
+                offer.index(),
+                sender.id());
+        folder.deleteExcess(sender.id());
+        InboundUpload upload = new InboundUpload(environment, owner, folder, receiver, sender, offer);
+        uploads.add(upload);
+        return upload;
+    }
+
+    private void dropIdle() {
+        for (InboundUpload upload : List.copyOf(uploads)) {
+            if (upload.isIdle(timeoutNanos())) {
+                upload.suspend();
+                uploads.remove(upload);
+                byId.remove(upload.id());
+            }
+        }
+    }
+
+    private void cleanUp(boolean isFirst) {
+        try {
+            if (isFirst) {
+                folder.deleteTaken();
+            }
+            folder.deleteExpired(environment.scheduler().now());
+        } catch (IOException e) {
+            LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());
+        }
+    }
+
+    /** Ends the uploads. Their files stay for the next start. Does not block. */
+    public void close() {
+        owner.execute(() -> {
+            closed = true;
+            timers.forEach(Cancellable::cancel);
+            uploads.forEach(InboundUpload::suspend);
+        });
+    }
+
+    @Override
+    public String toString() {
+        return byId.size() + " uploads";
+    }
+}

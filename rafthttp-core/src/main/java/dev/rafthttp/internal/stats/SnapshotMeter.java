@@ -1,0 +1,126 @@
+package dev.rafthttp.internal.stats;
+
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.spi.Direction;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Measures one snapshot while it is sent or received, and tells listeners once per second. Any thread; guarded by its own lock. */
+public final class SnapshotMeter {
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final boolean outbound;
+    private final long term;
+    private final long index;
+    private final Clock clock;
+    private final PeerStats stats;
+    private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
+
+    private State state;
+    private long bytes;
+    private long totalBytes = -1;
+    private @Nullable String lastError;
+    private long reportedNanos;
+
+    /** The bytes that count for the rate: not those that were found when the transfer was resumed. */
+    private long moved;
+
+    private Sample older;
+    private Sample newer;
+
+    private record Sample(long nanos, long moved) {}
+
+    SnapshotMeter(boolean outbound, long term, long index, Clock clock, PeerStats stats) {
+        this.outbound = outbound;
+        this.term = term;
+        this.index = index;
+        this.clock = clock;
+        this.stats = stats;
+        state = outbound ? State.QUEUED : State.TRANSFERRING;
+        reportedNanos = clock.nanoTime();
+        older = new Sample(reportedNanos, 0);
+        newer = older;
+    }
+
+    /** Sets the size of the whole in bytes, or -1 if it is unknown. */
+    public synchronized void setTotal(long total) {
+        totalBytes = total;
+    }
+
+    public void enter(State next) {
+        synchronized (this) {
+            if (state == State.QUEUED) {
+                older = new Sample(clock.nanoTime(), moved);
+                newer = older;
+            }
+            state = next;
+        }
+        reportIfDue();
+    }
+
+    /** The transfer goes on from an offset. */
+    public void resumed(long offset) {
+        synchronized (this) {
+            bytes = offset;
+        }
+        enter(State.TRANSFERRING);
+    }
+
+    /** More bytes have been transferred. */
+    public void add(long more) {
+        synchronized (this) {
+            bytes += more;
+            moved += more;
+        }
+        reportIfDue();
+    }
+
+    public void retried(RetryReason reason, String error) {
+        synchronized (this) {
+            retries.merge(reason, 1, Integer::sum);
+            lastError = error;
+        }
+        stats.snapshotRetried(outbound ? Direction.OUTBOUND : Direction.INBOUND, reason);
+        reportIfDue();
+    }
+
+    /** Tells listeners, unless they were told within the last second. */
+    public void reportIfDue() {
+        synchronized (this) {
+            long now = clock.nanoTime();
+            if (now - reportedNanos < REPORT_NANOS) {
+                return;
+            }
+            reportedNanos = now;
+        }
+        stats.snapshotProgress(this);
+    }
+
+    synchronized SnapshotProgress progress() {
+        long now = clock.nanoTime();
+        if (now - newer.nanos >= SAMPLE_NANOS) {
+            older = newer;
+            newer = new Sample(now, moved);
+        }
+        long rate = (long) (1e9 * (moved - older.moved) / Math.max(1, now - older.nanos));
+        return new SnapshotProgress(
+                outbound,
+                term,
+                index,
+                state,
+                bytes,
+                totalBytes < 0 ? OptionalLong.empty() : OptionalLong.of(totalBytes),
+                rate,
+                Collections.unmodifiableMap(new EnumMap<>(retries)),
+                Optional.ofNullable(lastError));
+    }
+}

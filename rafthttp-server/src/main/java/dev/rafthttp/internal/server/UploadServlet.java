@@ -1,0 +1,212 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.jetty.MinDataRate;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
+import dev.rafthttp.internal.snapshot.UploadRequest;
+import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
+import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadResponse;
+import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.internal.snapshot.Uploads;
+import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@code /raft/snapshot/uploads}: the requests of resumable uploads, between HTTP and {@link Uploads}. Holds no thread. */
+final class UploadServlet extends HttpServlet {
+    private static final long serialVersionUID = 1;
+    private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
+
+    /** WIRE: a sender recognizes these only by their exact words. */
+    private static final Set<Refusal> WITHOUT_CAUSE = EnumSet.of(
+            Refusal.POST_FROM_REMOVED_MEMBER,
+            Refusal.INCOMPATIBLE_VERSION,
+            Refusal.CLUSTER_ID_MISMATCH,
+            Refusal.TO_FIELD_MISMATCH);
+
+    private final transient PeerEnvironment environment;
+    private final transient ClusterGuard guard;
+    private final transient Optional<Uploads> configured;
+
+    UploadServlet(PeerEnvironment environment, ClusterGuard guard, Optional<Uploads> uploads) {
+        this.environment = environment;
+        this.guard = guard;
+        this.configured = uploads;
+    }
+
+    @Override
+    protected void service(HttpServletRequest request, HttpServletResponse response) {
+        response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
+        try {
+            Uploads uploads = configured.orElseThrow(() -> new RefusedException(
+                    Refusal.NOT_FOUND, "this member has no folder for uploads, so snapshots cannot be resumed"));
+            String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
+            checkMethod(request.getMethod(), id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"), response);
+            guard.checkCluster(request);
+            Peer sender = guard.uploadSender(request);
+            guard.checkConnectionLimit(sender, request);
+            ClusterGuard.checkNotEncoded(request);
+            if (!id.isEmpty() && !uploads.knows(sender, id)) {
+                throw refusalOf(Uploads.unknown());
+            }
+            handle(uploads, sender, id, request);
+        } catch (RefusedException e) {
+            new RefusedBody(environment, guard).refusePost(request, e);
+        }
+    }
+
+    private static void checkMethod(String method, List<String> allowed, HttpServletResponse response)
+            throws RefusedException {
+        if (!allowed.contains(method)) {
+            response.setHeader("Allow", String.join(", ", allowed));
+            throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "expected " + String.join(" or ", allowed));
+        }
+    }
+
+    private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RefusedException {
+        UploadHeaders headers = new UploadHeaders(request::getHeader);
+        Function<ByteBuffer, UploadRequest> withBody;
+        int limit = 0;
+        try {
+            if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
+                long offset = headers.offset();
+                int checksum = headers.checksum();
+                withBody = body -> new Part(id, offset, checksum, List.of(body));
+                limit = uploads.maxPartBytes();
+            } else {
+                UploadRequest whole = switch (request.getMethod()) {
+                    case "POST" -> headers.offer();
+                    case "PATCH" -> new Complete(id, headers.offset(), headers.digest(UploadHeaders.REPR_DIGEST));
+                    default -> new Cancel(id);
+                };
+                withBody = none -> whole;
+            }
+        } catch (IllegalArgumentException e) {
+            throw refusalOf(new Refused(Refusal.INVALID_UPLOAD, String.valueOf(e.getMessage())));
+        }
+        if (request.getContentLengthLong() > limit) {
+            throw tooLarge(request.getContentLengthLong(), limit);
+        }
+        // A proxy may pass a body on in chunks, without its length.
+        int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
+        MemoryBudget.Charge charge =
+                environment.received().shareOf(Optional.of(sender.id())).open();
+        ByteBuffer body = allocate(capacity, charge);
+        AsyncContext exchange = Exchanges.open(request);
+        Consumer<ByteBuffer> whole = bytes -> uploads.handle(sender, withBody.apply(bytes), result -> {
+            charge.close();
+            respond(exchange, result);
+        });
+        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, body, charge, whole))
+                .start();
+    }
+
+    private static ByteBuffer allocate(int bytes, MemoryBudget.Charge charge) throws RefusedException {
+        try {
+            charge.cover(bytes);
+            return ByteBuffer.allocate(bytes);
+        } catch (MemoryLimitException | OutOfMemoryError e) {
+            charge.close();
+            throw new RefusedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static RefusedException tooLarge(long bytes, int limit) {
+        return refusalOf(new Refused(
+                Refusal.POST_TOO_LARGE, "a body of at least " + bytes + " bytes, above the limit of " + limit));
+    }
+
+    private static RefusedException refusalOf(Refused refused) {
+        return WITHOUT_CAUSE.contains(refused.refusal())
+                ? new RefusedException(refused.refusal(), refused.why())
+                : new RefusedException(refused.refusal(), refused.why(), refused.why());
+    }
+
+    /** Collects the body of a request. */
+    private final class Body implements ContentReader.Sink {
+        private final AsyncContext exchange;
+        private final ByteBuffer bytes;
+        private final MemoryBudget.Charge charge;
+        private final Consumer<ByteBuffer> whole;
+        private final MinDataRate pace =
+                new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
+
+        Body(AsyncContext exchange, ByteBuffer bytes, MemoryBudget.Charge charge, Consumer<ByteBuffer> whole) {
+            this.exchange = exchange;
+            this.bytes = bytes;
+            this.charge = charge;
+            this.whole = whole;
+        }
+
+        @Override
+        public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
+            pace.arrived(arrived.remaining());
+            if (arrived.remaining() > bytes.remaining()) {
+                throw tooLarge((long) bytes.position() + arrived.remaining(), bytes.capacity());
+            }
+            bytes.put(arrived);
+            return true;
+        }
+
+        @Override
+        public void end() {
+            whole.accept(bytes.flip());
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            charge.close();
+            if (cause instanceof RefusedException refused) {
+                guard.refuse(exchange, refused);
+            } else {
+                Exchanges.abort(exchange);
+            }
+        }
+    }
+
+    private void respond(AsyncContext exchange, UploadResponse result) {
+        try {
+            if (result instanceof Refused refused) {
+                guard.refuse(exchange, refusalOf(refused));
+                return;
+            }
+            HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
+            if (result instanceof Accepted accepted) {
+                response.setStatus(HttpServletResponse.SC_CREATED);
+                response.setHeader("Location", UploadHeaders.location(accepted.id()));
+                response.setHeader(UploadHeaders.OFFSET, Long.toString(accepted.offset()));
+                response.setHeader(UploadHeaders.STORED_DIGEST, UploadHeaders.sha256(accepted.sha256()));
+                response.setHeader(UploadHeaders.LIMIT, UploadHeaders.limit(accepted.maxPartBytes()));
+            } else {
+                response.setStatus(
+                        result == Status.DONE ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
+            }
+            Exchanges.complete(exchange);
+        } catch (RuntimeException e) {
+            // The upload goes on when a request that waited has been given up.
+            LOG.debug("Jetty has completed the request itself, because of its connection", e);
+        }
+    }
+}
