@@ -71,6 +71,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <lincheck.version>3.7</lincheck.version>
+    <jimfs.version>1.3.1</jimfs.version>
     <archunit.version>1.5.0</archunit.version>
     <json-schema.version>1.5.7</json-schema.version>
     <gson.version>2.13.2</gson.version>
@@ -379,6 +380,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.jimfs</groupId>
+        <artifactId>jimfs</artifactId>
+        <version>${jimfs.version}</version>
       </dependency>
       <dependency>
         <!-- Only annotations. Gson, Guava, gRPC and protobuf-java-util each ask for another version. -->

@@ -22,13 +22,20 @@ import java.util.regex.Pattern;
 
 /** A reverse proxy on loopback, with the habits of real ones. It parses requests, and passes responses on as they come. */
 final class HttpProxy implements AutoCloseable {
-    private static final int MAX_BODY_BYTES = 1_000_000;
     private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");
 
     private final ServerSocket listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-    private final URI target;
+
+    volatile URI target;
+    volatile int maxBodyBytes = 1_000_000;
+    volatile Filter filter = (head, body) -> {};
+
+    /** Sees each request that has a length. It may block, change the body, or throw to close the connection. */
+    interface Filter {
+        void pass(String head, byte[] body) throws IOException;
+    }
 
     /** How many streams of messages have passed to their proper end. */
     final AtomicInteger endedStreams = new AtomicInteger();
@@ -69,8 +76,9 @@ final class HttpProxy implements AutoCloseable {
     }
 
     private void serve(Socket client) {
+        URI url = target;
         try (client;
-                Socket server = new Socket(target.getHost(), target.getPort())) {
+                Socket server = new Socket(url.getHost(), url.getPort())) {
             client.setTcpNoDelay(true);
             server.setTcpNoDelay(true);
             threads.execute(() -> passResponses(server, client));
@@ -96,9 +104,10 @@ final class HttpProxy implements AutoCloseable {
         if (!head.contains("Transfer-Encoding: chunked")) {
             Matcher length = LENGTH.matcher(head);
             byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
-            if (body.length > MAX_BODY_BYTES) {
+            if (body.length > maxBodyBytes) {
                 write(client, "HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\n\r\n");
             } else {
+                filter.pass(head, body);
                 write(server, head);
                 server.write(body);
             }

@@ -83,9 +83,11 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
 
     @Override
     public CompletionStage<Void> send() {
+        // First, so that no request is left behind if there is no memory for it.
+        ByteBuffer prefix = prefix();
         delivery.meter().resumed(0);
         request.send(this);
-        pump.start(prefix());
+        pump.start(prefix);
         return outcome.minimalCompletionStage();
     }
 

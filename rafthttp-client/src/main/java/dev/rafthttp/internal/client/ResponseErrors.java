@@ -77,13 +77,17 @@ final class ResponseErrors {
 
     /** @param body the text of the response, possibly empty */
     static RaftTransportException ofPost(ClusterId ours, MemberId peer, URI url, Response response, String body) {
-        return of(Asked.POST, ours, peer, url, response.getStatus(), response.getHeaders(), body);
+        return of(Asked.POST, ours, peer, url, response, body);
     }
 
     /** @param body the text of the response, possibly empty */
     static RaftTransportException ofStream(ClusterId ours, MemberId peer, URI url, Response response, String body) {
-        RaftTransportException refusal =
-                of(Asked.STREAM, ours, peer, url, response.getStatus(), response.getHeaders(), body);
+        return of(Asked.STREAM, ours, peer, url, response, body);
+    }
+
+    private static RaftTransportException of(
+            Asked asked, ClusterId ours, MemberId peer, URI url, Response response, String body) {
+        RaftTransportException refusal = of(asked, ours, peer, url, response.getStatus(), response.getHeaders(), body);
         refusal.initCause(new RefusalResponse(response.getStatus(), headers(response), body));
         return refusal;
     }

@@ -10,20 +10,22 @@ import java.io.InputStream;
  * @param bytes the data of all whole chunks
  * @param isWhole whether the last chunk came, and not the end of the connection
  */
-record ChunkedBody(byte[] bytes, boolean isWhole) {
+record ChunkedBody(byte[] bytes, boolean isWhole, int largestChunk) {
 
     static ChunkedBody read(InputStream in) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        int largest = 0;
         while (true) {
             String size = RequestHead.line(in);
             if (size == null) {
-                return new ChunkedBody(bytes.toByteArray(), false);
+                return new ChunkedBody(bytes.toByteArray(), false, largest);
             }
             int length = Integer.parseInt(size, 16);
+            largest = Math.max(largest, length);
             byte[] data = in.readNBytes(length);
             RequestHead.line(in);
             if (length == 0 || data.length < length) {
-                return new ChunkedBody(bytes.toByteArray(), length == 0);
+                return new ChunkedBody(bytes.toByteArray(), length == 0, largest);
             }
             bytes.writeBytes(data);
         }

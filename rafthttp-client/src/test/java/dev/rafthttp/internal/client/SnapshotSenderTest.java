@@ -6,12 +6,14 @@ import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static dev.rafthttp.internal.client.Transports.config;
 import static dev.rafthttp.internal.client.Transports.heartbeat;
 import static dev.rafthttp.internal.client.Transports.lane;
+import static dev.rafthttp.internal.client.Transports.pullConfig;
 import static dev.rafthttp.internal.client.Transports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.IncompatibleVersionException;
@@ -50,10 +52,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Snapshots that are sent with their databases: they have the same bytes as etcd's, and each failure is reported. */
+/** Snapshots to a peer that takes no uploads: they have the same bytes as etcd's, and each failure is reported. */
 class SnapshotSenderTest {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
@@ -278,6 +281,23 @@ class SnapshotSenderTest {
         expectReported(SnapshotStatus.FINISH, SnapshotStatus.FINISH);
     }
 
+    /** etcd ends a body that pauses for 5 s. */
+    @Test
+    void shouldSendSmallPiecesAndNoOfferToEtcdWhenTheRateIsTheLowest() throws Exception {
+        int rate = TransportConfig.MIN_SNAPSHOT_RATE;
+        respond(NO_CONTENT);
+        start(pullConfig().snapshotRate(rate));
+        long start = System.nanoTime();
+
+        expectTaken(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(rate / 2), rate / 2));
+
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
+        assertThat(bodies)
+                .singleElement()
+                .satisfies(body -> assertThat(body.largestChunk()).isLessThan(rate / 10));
+        assertThat(peer.heads("POST /raft/snapshot/uploads")).isEmpty();
+    }
+
     static Stream<Arguments> refusals() {
         return Stream.of(
                 Arguments.of(
@@ -327,7 +347,7 @@ class SnapshotSenderTest {
     @Test
     void shouldNotBelieveASuccessThatComesBeforeTheEndOfTheBody() throws Exception {
         answerEarly(1000, NO_CONTENT);
-        start(config().snapshotTimeout(Duration.ofMillis(500)));
+        start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
@@ -406,7 +426,7 @@ class SnapshotSenderTest {
     @Test
     void shouldFailWithoutBufferingMuchWhenThePeerStopsReading() throws Exception {
         peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
-        start(config().snapshotTimeout(Duration.ofMillis(500)));
+        start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData database = TestSnapshotData.endless();
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
@@ -425,7 +445,7 @@ class SnapshotSenderTest {
             bodies.add(ChunkedBody.read(in));
             awaitRelease();
         });
-        start(config().snapshotTimeout(Duration.ofMillis(500)));
+        start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))
                 .hasMessageContaining("TimeoutException");
@@ -481,10 +501,11 @@ class SnapshotSenderTest {
     }
 
     /** The peer takes the last byte while it is removed. */
-    @Test
-    void shouldReportEachOnceWhenPeersAreRemovedAtAnyMoment() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void shouldReportEachOnceWhenPeersAreRemovedAtAnyMoment(Dialect dialect) throws Exception {
         respond(NO_CONTENT);
-        start(config());
+        start(pullConfig().peerDialect(dialect));
         int snapshots = 200;
         for (int i = 0; i < snapshots; i++) {
             TestSnapshotData database = TestSnapshotData.of(i * 500L);
@@ -505,10 +526,10 @@ class SnapshotSenderTest {
     @Test
     void shouldLetOtherMessagesThroughWhenASnapshotStandsStill() {
         peer.acceptStreams().on(SNAPSHOT, (head, in, out) -> awaitRelease());
-        start(config());
+        start(config().concurrentSnapshots(8));
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
         for (int i = 0; i < 8; i++) {
-            manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
+            manager.sendSnapshot(snapshot(i), TestSnapshotData.endless(), -1);
         }
         await().until(() -> peer.heads(SNAPSHOT).size() == 8);
 
@@ -531,6 +552,26 @@ class SnapshotSenderTest {
 
         assertThat(ninth.isClosed()).isTrue();
         await().until(() -> reports.snapshots().equals(List.of(SnapshotStatus.FAILURE)));
+    }
+
+    @Test
+    void shouldNotWaitForTheDataToCloseWhenAQueuedSnapshotIsGivenUp() throws Exception {
+        peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        start(pullConfig().concurrentSnapshots(1));
+        manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
+        InputStream slowToClose = new ByteArrayInputStream(new byte[1]) {
+            @Override
+            public void close() throws IOException {
+                awaitRelease();
+            }
+        };
+        CompletionStage<Void> queued = manager.sendSnapshot(snapshot(2), slowToClose, 1);
+
+        manager.removePeer(REMOTE);
+
+        await().until(() -> reports.snapshots().size() == 2);
+        released.countDown();
+        assertThat(failureOf(queued)).hasMessage("peer b2 was removed, or the transport was closed");
     }
 
     @Test

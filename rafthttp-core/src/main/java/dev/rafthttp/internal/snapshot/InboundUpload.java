@@ -282,8 +282,9 @@ final class InboundUpload {
 
     /** On another thread, which has the file from now on. */
     private void handOver() {
+        // Not the share of the sender's streams: without TLS, anybody can upload in its name.
         MemoryBudget.Charge charge =
-                environment.received().shareOf(Optional.of(sender.id())).open();
+                environment.received().shareOf(Optional.empty()).open();
         Path taken = UploadFolder.takenPathOf(path);
         CompletionStage<Void> outcome;
         try {
@@ -402,7 +403,7 @@ final class InboundUpload {
             if (outcome == Status.DONE) {
                 folder.deleteUpTo(index);
             }
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());
         }
         if (outcome == Status.DONE) {

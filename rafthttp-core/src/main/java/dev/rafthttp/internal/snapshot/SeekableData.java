@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SeekableByteChannel;
 
 /** Snapshot data that can be read again from its beginning. One thread at a time reads. */
-public final class SeekableData extends InputStream {
+public final class SeekableData extends InputStream implements Rewindable {
     private final SeekableByteChannel channel;
     private long position;
 
@@ -15,7 +15,8 @@ public final class SeekableData extends InputStream {
         this.channel = channel;
     }
 
-    void rewind() {
+    @Override
+    public void rewind() {
         position = 0;
     }
 

@@ -32,7 +32,7 @@ public interface SnapshotClient {
 
     /** How a request ended. */
     interface Outcome {
-        /** @param response not {@link UploadResponse.Refused} */
+        /** The response is not {@link UploadResponse.Refused}. */
         void responded(UploadResponse response);
 
         /** The peer itself has refused the request. */

@@ -70,7 +70,8 @@ public final class SnapshotScheduler {
         }
         long now = clock.nanoTime();
         long wait = Math.max(usedUntilNanos - now, -BURST_NANOS);
-        usedUntilNanos = now + wait + (long) (1e9 * bytes / bytesPerSecond);
+        // A piece that was sized before the rate was lowered must not hold up all others.
+        usedUntilNanos = now + wait + Math.min(MAX_PIECE_NANOS, (long) (1e9 * bytes / bytesPerSecond));
         return Math.max(0, wait);
     }
 

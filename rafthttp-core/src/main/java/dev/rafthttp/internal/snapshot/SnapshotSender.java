@@ -122,23 +122,21 @@ public final class SnapshotSender {
         }
 
         private void run(Supplier<SnapshotTransfer> way) {
-            SnapshotTransfer next;
             try {
                 if (!client.isRunning()) {
                     throw new PeerUnreachableException("no snapshot is sent to peer " + peer.id()
                             + " before the transport is started, or after it is closed");
                 }
                 delivery.pickUrl();
-                next = adopt(way.get());
+                adopt(way.get())
+                        .send()
+                        .whenComplete((done, failure) -> finish(failure == null ? null : Failures.cause(failure)));
             } catch (RaftTransportException e) {
                 fail(e);
-                return;
             } catch (RuntimeException | Error e) {
                 // Raft sends the peer nothing else until it is told how the snapshot ended.
                 fail(new PeerUnreachableException("the snapshot to peer " + peer.id() + " cannot be sent: " + e, e));
-                return;
             }
-            next.send().whenComplete((done, failure) -> finish(failure == null ? null : Failures.cause(failure)));
         }
 
         private synchronized SnapshotTransfer adopt(SnapshotTransfer next) {
@@ -174,9 +172,12 @@ public final class SnapshotSender {
 
         /** Fails the snapshot while no transfer has its data. */
         private void fail(RaftTransportException cause) {
-            close(data);
             delivery.failed(cause);
-            finish(cause);
+            // The close may block, and the caller may be closing the transport.
+            environment.executor().execute(() -> {
+                close(data);
+                finish(cause);
+            });
         }
 
         private void finish(@Nullable Throwable failure) {

@@ -258,7 +258,9 @@ final class SnapshotUpload implements SnapshotTransfer {
         try {
             buffer.filled(count);
             meter.setTotal(buffer.length());
-            progressed();
+            if (count != 0) {
+                progressed();
+            }
         } catch (IOException e) {
             unreadable(e);
         }

@@ -132,12 +132,12 @@ final class UploadBuffer {
     }
 
     boolean canRewind() {
-        return start == 0 || data instanceof SeekableData;
+        return start == 0 || (data instanceof Rewindable again && again.canRewind());
     }
 
     /** Goes back to offset 0. Not during a read. */
     void rewind() {
-        ((SeekableData) data).rewind();
+        ((Rewindable) data).rewind();
         digest.reset();
         trailer.rewind();
         start = 0;

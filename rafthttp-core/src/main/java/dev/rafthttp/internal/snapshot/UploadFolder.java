@@ -34,11 +34,13 @@ final class UploadFolder {
     private static final HexFormat HEX = HexFormat.of();
 
     private final FileSnapshotStore store;
+    private final SnapshotRetention retention;
     private final Predicate<Path> isInUse;
 
     private record Unused(Path path, long sender, long index, long bytes, Instant modified) {}
 
-    UploadFolder(FileSnapshotStore store, Predicate<Path> isInUse) {
+    UploadFolder(FileSnapshotStore store, SnapshotRetention retention, Predicate<Path> isInUse) {
+        this.retention = retention;
         this.store = store;
         this.isInUse = isInUse;
     }
@@ -73,6 +75,15 @@ final class UploadFolder {
         delete(unused().stream().filter(file -> Long.compareUnsigned(file.index, index) <= 0));
     }
 
+    /** @throws UploadRefusedException if the sender has used up its share of the folder */
+    void admit(MemberId sender, Path partial) throws UploadRefusedException {
+        try {
+            retention.admit(sender, Files.exists(partial) ? Files.size(partial) : 0);
+        } catch (IOException e) {
+            throw new UploadRefusedException(Refusal.INSUFFICIENT_STORAGE, String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Keeps only the newest files of a sender. */
     void deleteExcess(MemberId sender) throws IOException {
         delete(unused().stream()
@@ -82,7 +93,7 @@ final class UploadFolder {
     }
 
     /**
-     * Makes space, by deleting the oldest files that no upload uses.
+     * Makes space, by deleting the oldest files that no upload uses, and then the snapshots that the receiver gives up.
      *
      * @return how many bytes are free then
      * @throws UploadRefusedException if not even deleting all would do. Then none is deleted
@@ -93,9 +104,13 @@ final class UploadFolder {
             return free;
         }
         List<Unused> files = unused();
-        long available = free + files.stream().mapToLong(Unused::bytes).sum();
+        long available = free + files.stream().mapToLong(Unused::bytes).sum() + retention.evictableBytes();
         for (Iterator<Unused> oldest = files.iterator(); available >= bytes && free < bytes && oldest.hasNext(); ) {
             Files.deleteIfExists(oldest.next().path);
+            free = store.freeBytes();
+        }
+        if (free < bytes && available >= bytes) {
+            retention.evict(bytes);
             free = store.freeBytes();
         }
         if (free < bytes) {

@@ -4,12 +4,12 @@ import dev.rafthttp.internal.protocol.Refusal;
 import java.io.IOException;
 
 /** An upload cannot go on. The message goes to the sender. */
-final class UploadRefusedException extends IOException {
+public final class UploadRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final Refusal refusal;
 
-    UploadRefusedException(Refusal refusal, String why) {
+    public UploadRefusedException(Refusal refusal, String why) {
         super(why);
         this.refusal = refusal;
     }

@@ -21,6 +21,6 @@ public sealed interface UploadResponse {
         PENDING
     }
 
-    /** @param why for people, with the numbers */
+    /** A refusal, and its cause for people, with the numbers. */
     record Refused(Refusal refusal, String why) implements UploadResponse {}
 }

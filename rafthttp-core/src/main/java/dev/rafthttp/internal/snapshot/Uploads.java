@@ -56,13 +56,16 @@ public final class Uploads {
      * Nothing runs before {@link #start}.
      *
      * @param store whose folder and quota the uploads use
-     * @param receiver takes each upload when it is complete and verified
+     * @param receiver takes each upload when it is complete and verified. May also be a {@link SnapshotRetention}
      */
     public Uploads(PeerEnvironment environment, FileSnapshotStore store, SnapshotReceiver receiver) {
         this.environment = environment;
         this.receiver = receiver;
         owner = new LimitedExecutor(environment.executor(), 1);
-        folder = new UploadFolder(store, path -> uploads.stream().anyMatch(upload -> upload.uses(path)));
+        folder = new UploadFolder(
+                store,
+                receiver instanceof SnapshotRetention own ? own : SnapshotRetention.NONE,
+                path -> uploads.stream().anyMatch(upload -> upload.uses(path)));
     }
 
     /** Cleans the folder, now and from time to time. Call once, before the first request. */
@@ -172,6 +175,7 @@ public final class Uploads {
                     MAX_SMALL + " small ones from peer " + sender.id() + " within "
                             + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
+        folder.admit(sender.id(), folder.pathOf(sender.id(), offer.term(), offer.index()));
         LOG.info(
                 "receiving the snapshot of term {} and index {} from member {}",
                 offer.term(),

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response with which a peer refused a stream, for a relay that passes it on. It is the cause of the exception that
+ * The response with which a peer refused a stream or a post, for a relay that passes it on. It is the cause of the exception that
  * says what the response means.
  */
 public final class RefusalResponse extends Exception {

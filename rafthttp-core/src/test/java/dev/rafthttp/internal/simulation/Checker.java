@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 /** Makes every message, and checks each that arrives: it is unaltered, at its addressee, in order, and there for the first time. */
 final class Checker {
 
-    private static final ByteString DATA = randomBytes(200 << 10);
+    static final ByteString DATA = randomBytes(200 << 10);
 
     /** The threads that send. Only the messages of one thread have an order. */
     enum Sender {

@@ -6,19 +6,23 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
+import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -29,12 +33,14 @@ final class Link implements PeerListener {
     final MemberId to;
     final Peer peer;
     final Dialers dialers;
+    private final SnapshotSender snapshots;
     private final World world;
     private final Checker checker;
 
     /** Messages that the peer has been given. */
     private long offered;
 
+    private long snapshotsUnderWay;
     private long dropped;
     private long refusedPosts;
     private long openStreams;
@@ -42,7 +48,7 @@ final class Link implements PeerListener {
     long lostStreams;
     private boolean hasDoubts;
 
-    /** Without proposals, which a receiver confirms while they still wait for its Raft. */
+    /** Without proposals, which a receiver confirms while they still wait for its Raft, and without snapshots. */
     private long unexplained;
 
     Link(World world, Network network, Checker checker, Member owner, MemberId to, Dialect dialect) {
@@ -59,6 +65,14 @@ final class Link implements PeerListener {
                 false,
                 network.poster(owner, to));
         this.dialers = new Dialers(environment, network.connector(owner, peer), peer);
+        this.snapshots = new SnapshotSender(
+                environment, peer, owner.snapshotScheduler, new SnapshotRequests(world, network, owner, to));
+    }
+
+    CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
+        offered(message);
+        snapshotsUnderWay++;
+        return snapshots.send(message, data, size).whenComplete((done, failure) -> snapshotsUnderWay--);
     }
 
     /** Sends a message, or queues it for the next flush. */
@@ -85,13 +99,17 @@ final class Link implements PeerListener {
 
     private void offered(Message message) {
         offered++;
-        unexplained += message.getType() == MessageType.MsgProp ? 0 : 1;
+        unexplained += countOf(message.getType());
         checker.changed(this);
     }
 
     /** The receiver's Raft has been given a message. */
     void arrived(Message message) {
-        unexplained -= message.getType() == MessageType.MsgProp ? 0 : 1;
+        unexplained -= countOf(message.getType());
+    }
+
+    private static int countOf(MessageType type) {
+        return type == MessageType.MsgProp || type == MessageType.MsgSnap ? 0 : 1;
     }
 
     void forgetDoubts() {
@@ -106,6 +124,7 @@ final class Link implements PeerListener {
     void close() {
         peer.close();
         dialers.close(new PeerUnreachableException("removed"));
+        snapshots.close();
     }
 
     @Override
@@ -118,7 +137,7 @@ final class Link implements PeerListener {
     public void dropped(Lane lane, MessageType type, DropReason reason) {
         dropped++;
         refusedPosts += reason == DropReason.REFUSED ? 1 : 0;
-        unexplained -= type == MessageType.MsgProp ? 0 : 1;
+        unexplained -= countOf(type);
         checker.saw(reason.label());
         checker.changed(this);
     }
@@ -126,6 +145,11 @@ final class Link implements PeerListener {
     @Override
     public void droppedReceived(Lane lane, MessageType type, DropReason reason) {
         checker.saw("received, " + reason.label());
+    }
+
+    @Override
+    public void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
+        checker.saw("snapshot retried: " + reason.label());
     }
 
     @Override
@@ -171,15 +195,18 @@ final class Link implements PeerListener {
         long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).underWay();
         require(posts <= owner.config.pipelineInFlight(), "too many posts are in flight");
         // A post that has left the queue counts as sent only when it has a connection.
-        require(accounted <= offered && offered - accounted <= posts, "offered is not queued + sent + dropped");
+        require(
+                accounted <= offered && offered - accounted <= posts + snapshotsUnderWay,
+                "offered is not queued + sent + dropped");
         require(openStreams >= 0 && openStreams <= 2, "listeners have not been told of each stream once");
     }
 
-    /** Whether all streams are open, and no message waits. */
+    /** Whether all streams are open, and no message or snapshot waits. */
     boolean isIdle() {
         return Stream.of(StreamType.values())
                         .allMatch(type -> peer.isAttached(type) && peer.hasStream(type, Direction.INBOUND))
-                && peer.status().lanes().values().stream().allMatch(lane -> lane.queuedMessages() == 0);
+                && peer.status().lanes().values().stream().allMatch(lane -> lane.queuedMessages() == 0)
+                && peer.status().snapshots().isEmpty();
     }
 
     /** What holds when the link is closed and everything has ended. */
@@ -195,6 +222,7 @@ final class Link implements PeerListener {
             inDoubt += lane.inDoubt();
         }
         require(openStreams == 0 && !waitsForSpace, "a stream or a sender is left");
+        require(peer.status().snapshots().isEmpty(), "a snapshot is left in the status");
         // etcd's dialect confirms nothing, so what is lost on its streams is not counted.
         if (peer.dialect() == Dialect.PUSH) {
             require(sent == settled, "sent is not delivered + refused + in doubt");

@@ -2,22 +2,27 @@ package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.WriteScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -37,7 +42,17 @@ final class Member implements RaftCallback {
     /** When Raft was told that a peer is unreachable. */
     final List<Long> unreachable = new ArrayList<>();
 
+    final SnapshotScheduler snapshotScheduler;
+
+    /** Null if it takes none. */
+    @Nullable Uploads uploads;
+
+    /** The requests of uploads that have no response yet. */
+    int heldRequests;
+
     private final World world;
+    private final Snapshots snapshots;
+    private @Nullable Disk disk;
     private final Checker checker;
     private final RaftReports reports;
     private final WriteScheduler writes;
@@ -50,7 +65,8 @@ final class Member implements RaftCallback {
 
     private boolean interleaves;
 
-    Member(World world, Checker checker, TransportConfig config) {
+    Member(World world, Checker checker, Snapshots snapshots, TransportConfig config) {
+        this.snapshots = snapshots;
         this.world = world;
         this.checker = checker;
         this.config = config;
@@ -60,6 +76,24 @@ final class Member implements RaftCallback {
         this.received = new MemoryBudget(world.anyOf(List.of(256 << 10, 8 << 20)));
         this.reports = new RaftReports(this, host, host);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
+        this.snapshotScheduler = new SnapshotScheduler(config, host);
+    }
+
+    /** Only the members of histories with snapshots have a disk. */
+    void mount(Disk mounted, boolean takesUploads) {
+        disk = mounted;
+        uploads = takesUploads ? startUploads() : null;
+    }
+
+    Uploads startUploads() {
+        Uploads started = new Uploads(
+                environment(TransportListener.NONE), disk().store, SnapshotReceiver.storing(disk().store, this));
+        started.start();
+        return started;
+    }
+
+    Disk disk() {
+        return Objects.requireNonNull(disk);
     }
 
     PeerEnvironment environment(TransportListener listener) {
@@ -107,6 +141,9 @@ final class Member implements RaftCallback {
     void stop() {
         running = false;
         links().forEach(this::remove);
+        if (uploads != null) {
+            uploads.close();
+        }
     }
 
     /** Raft takes its time with messages, for so long; or, as without a leader, only with proposals. */
@@ -149,8 +186,17 @@ final class Member implements RaftCallback {
     }
 
     @Override
+    public void reportSnapshot(MemberId peer, SnapshotStatus status) {
+        snapshots.reported(this, peer, status);
+    }
+
+    @Override
     public CompletionStage<Void> process(Message message) {
-        checker.arrived(this, message);
+        if (message.getType() == MessageType.MsgSnap) {
+            snapshots.arrived(this, message);
+        } else {
+            checker.arrived(this, message);
+        }
         world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
         interleave();
         if (world.now() >= slowUntil

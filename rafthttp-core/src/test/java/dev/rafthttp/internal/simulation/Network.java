@@ -99,7 +99,11 @@ final class Network {
         distance = nanos;
     }
 
-    /** Whether the posts of batches, or their responses, are lost now and then. */
+    boolean losesPosts() {
+        return losesPosts;
+    }
+
+    /** Whether the posts of batches and snapshots, or their responses, are lost now and then. */
     void setLosesPosts(boolean loses) {
         losesPosts = loses;
     }
@@ -130,7 +134,7 @@ final class Network {
     }
 
     /** @param request runs at the server, unless nobody listens there */
-    private Socket connect(Member client, MemberId server, Consumer<Socket> request) {
+    Socket connect(Member client, MemberId server, Consumer<Socket> request) {
         Socket near = Socket.connect(
                 world,
                 client,

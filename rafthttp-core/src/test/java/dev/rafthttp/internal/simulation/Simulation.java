@@ -10,13 +10,16 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -28,8 +31,9 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>Messages flow while faults happen. {@link Checker} and {@link Link#check} hold after every step, in all phases.
  *   <li>The faults end. Every lane must get a stream again and empty its queue, and no other connection may stay open.
- *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed.
- *   <li>Everything is closed. Each message must be accounted for, and no memory, connection or timer may be left.
+ *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed. A
+ *       snapshot must arrive.
+ *   <li>Everything is closed. Each message must be accounted for, and no memory, connection, timer or file may be left.
  * </ol>
  */
 final class Simulation {
@@ -45,10 +49,12 @@ final class Simulation {
     private final World world;
     private final Checker checker;
     private final Network network;
+    private final Snapshots snapshots;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> allProcesses = new ArrayList<>();
     private final List<Link> allLinks = new ArrayList<>();
     private boolean hasDefaultTimeouts;
+    private boolean hasSnapshots;
 
     /** By the bits of the two members' IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();
@@ -59,7 +65,8 @@ final class Simulation {
     private Simulation(long seed) {
         world = new World(seed);
         checker = new Checker(world);
-        network = new Network(world, id -> members.get((int) id.value() - 1));
+        snapshots = new Snapshots(world, checker);
+        network = new Network(world, this::member);
     }
 
     /** @throws AssertionError with the seed, if a guarantee is violated */
@@ -154,12 +161,14 @@ final class Simulation {
 
     private void start(int size) {
         for (int id = 1; id <= size; id++) {
-            members.add(newProcess(new MemberId(id)));
+            members.add(newProcess(new MemberId(id), hasSnapshots ? Optional.of(new Disk(world)) : Optional.empty()));
         }
         members.forEach(this::addMissingPeers);
     }
 
     private void run() {
+        // Only some histories, because the data takes time to hash.
+        hasSnapshots = world.chance(3);
         start(3 + world.random.nextInt(3));
         members.stream()
                 .filter(member -> world.chance(4))
@@ -167,6 +176,9 @@ final class Simulation {
         withFaults();
         recover();
         withoutFaults();
+        if (hasSnapshots) {
+            snapshotWithoutFaults();
+        }
         close();
     }
 
@@ -174,20 +186,28 @@ final class Simulation {
         world.run(nanos, checker::checkChanged);
     }
 
-    private Member newProcess(MemberId id) {
+    private Member newProcess(MemberId id, Optional<Disk> disk) {
         TransportConfig.Builder config = TransportConfig.builder(id, new ClusterId(1))
                 .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
                 .pipeline(1 + world.random.nextInt(4), 8)
                 .maxMessageBytes(1 << 20)
                 .maxPostBytes(128 << 10)
+                .snapshotTimeout(Duration.ofMillis(2_400))
+                .snapshotRate(anySnapshotRate())
+                .concurrentSnapshots(1 + world.random.nextInt(3))
                 .proxiedStreamAge(Network.PROXY_MAX_AGE.minusSeconds(1));
         if (!hasDefaultTimeouts) {
             // Shorter than the faults.
             config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
         }
-        Member member = new Member(world, checker, config.build());
+        Member member = new Member(world, checker, snapshots, config.build());
+        disk.ifPresent(mounted -> member.mount(mounted, !world.chance(12)));
         allProcesses.add(member);
         return member;
+    }
+
+    private long anySnapshotRate() {
+        return world.anyOf(List.of(0, 0, 512 << 10, 2 << 20));
     }
 
     private void addMissingPeers(Member member) {
@@ -213,15 +233,46 @@ final class Simulation {
             long time = world.random.nextLong(FAULTS_NANOS);
             MemberId id = world.chance(5) ? world.anyOf(members).id : world.anyOf(busy);
             world.after(time, () -> {
-                Member member = members.get((int) id.value() - 1);
+                Member member = member(id);
                 member.host.execute(() -> burst(member));
                 if (world.chance(4)) {
-                    world.after(
-                            world.random.nextLong(5 * World.MILLIS), () -> fault(members.get((int) id.value() - 1)));
+                    world.after(world.random.nextLong(5 * World.MILLIS), () -> fault(member(id)));
                 }
             });
         }
+        if (hasSnapshots) {
+            MemberId leader = busy.get(0);
+            List<MemberId> followers = members.stream()
+                    .map(member -> member.id)
+                    .filter(id -> !id.equals(leader))
+                    .limit(2)
+                    .toList();
+            for (int i = 0; i < 10; i++) {
+                MemberId to = followers.get(world.chance(4) ? 1 : 0);
+                world.after(world.random.nextLong(FAULTS_NANOS - 100 * World.MILLIS), () -> snapshot(leader, to));
+            }
+        }
         pass(FAULTS_NANOS + 10 * World.MILLIS);
+    }
+
+    private Member member(MemberId id) {
+        return members.get((int) id.value() - 1);
+    }
+
+    /** Sends a snapshot, and often aims a fault at one of its ends. */
+    private void snapshot(MemberId from, MemberId to) {
+        member(from).links().stream().filter(link -> link.to.equals(to)).forEach(snapshots::sendAny);
+        world.after(world.random.nextLong(world.chance(2) ? 30 * World.MILLIS : 100 * World.MILLIS), () -> {
+            Member end = member(world.chance(3) ? from : to);
+            long nanos = world.random.nextLong(200 * World.MILLIS);
+            switch (world.random.nextInt(10)) {
+                case 0, 1 -> restart(end, nanos);
+                case 2 -> changePeer(end, nanos);
+                case 3 -> end.slowDown(10 * nanos);
+                case 4 -> member(from).snapshotScheduler.setRate(anySnapshotRate());
+                default -> {}
+            }
+        });
     }
 
     private void burst(Member member) {
@@ -296,9 +347,10 @@ final class Simulation {
             // The machine is gone, and has closed nothing.
             network.isolate(member, downNanos);
         }
+        Optional<Disk> left = hasSnapshots ? Optional.of(member.disk().afterCrash(world.chance(3))) : Optional.empty();
         member.stop();
         world.after(downNanos, () -> {
-            Member next = newProcess(member.id);
+            Member next = newProcess(member.id, left);
             members.set((int) member.id.value() - 1, next);
             addMissingPeers(next);
         });
@@ -378,6 +430,22 @@ final class Simulation {
         }
     }
 
+    /** From the member that has sent the others, if it can, so that a place that was not given back shows. */
+    private void snapshotWithoutFaults() {
+        members.stream()
+                .flatMap(member -> member.links().stream())
+                .filter(link -> link.peer.dialect() == Dialect.PUSH && member(link.to).uploads != null)
+                .max(Comparator.comparingInt(snapshots::sentBetween))
+                .ifPresent(link -> {
+                    snapshots.sendWithoutFaults(link);
+                    for (int i = 0; !link.isIdle(); i++) {
+                        world.require(i < 40, () -> "a snapshot does not end: " + link.peer.status());
+                        world.failIfViolated();
+                        pass(50 * World.MILLIS);
+                    }
+                });
+    }
+
     // Phase 4.
 
     private void close() {
@@ -388,6 +456,28 @@ final class Simulation {
                 world.require(member.received.bytes() == 0, () -> "memory is not released: " + member.received));
         world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets are left");
         world.require(!world.hasSteps(), () -> "a timer is left");
+        if (hasSnapshots) {
+            snapshots.checkClosed();
+            expireFiles();
+        }
         world.failIfViolated();
+    }
+
+    /** Only partial files may be left, and these only until a process finds them too old. */
+    private void expireFiles() {
+        pass(3_600 * World.SECONDS);
+        for (Member member : allProcesses) {
+            Disk disk = member.disk();
+            world.require(member.heldRequests == 0, () -> member.heldRequests + " requests have no response");
+            world.require(
+                    disk.files().stream().allMatch(file -> file.toString().endsWith(".part")),
+                    () -> "files are left: " + disk.files());
+            Uploads next = member.startUploads();
+            pass(10 * World.MILLIS);
+            next.close();
+            pass(10 * World.MILLIS);
+            world.require(disk.files().isEmpty(), () -> "files have not expired: " + disk.files());
+            world.require(disk.close() == 0, () -> "a file of member " + member.id + " is still open");
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.testkit.Seed;
 import java.util.Set;
 import java.util.TreeSet;
@@ -53,7 +54,15 @@ class SimulationTest {
                             "lost OUTBOUND PUSH",
                             "lost INBOUND ETCD",
                             "renewed OUTBOUND PUSH",
-                            "renewed INBOUND ETCD");
+                            "renewed INBOUND ETCD",
+                            "snapshot: seekable",
+                            "snapshot: stream",
+                            "snapshot: not enough space",
+                            "snapshot: is a stream",
+                            "snapshot: was removed",
+                            "snapshot: single post");
+            assertThat(RetryReason.values())
+                    .allSatisfy(reason -> assertThat(seen).contains("snapshot retried: " + reason.label()));
         }
     }
 

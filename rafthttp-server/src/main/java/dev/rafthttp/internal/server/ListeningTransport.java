@@ -150,6 +150,11 @@ public final class ListeningTransport extends PeerManager {
         servlets.addStreamsTo(context);
     }
 
+    /** The same for resumable uploads, {@code /raft/snapshot/uploads} and below. */
+    public void mountUploadsOn(ServletContextHandler context) {
+        servlets.addUploadsTo(context);
+    }
+
     /**
      * The files of {@link TransportConfig#tls}, for a user's own server and client that speak for the same member;
      * empty if none are configured. From {@link #start} on, they are read again when they change.

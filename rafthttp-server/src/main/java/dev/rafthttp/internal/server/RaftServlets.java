@@ -70,7 +70,8 @@ public final class RaftServlets {
     public void addTo(ServletContextHandler context) {
         mount(context, pipeline, Protocol.PIPELINE_PATH);
         addStreamsTo(context);
-        addSnapshotsTo(context);
+        mount(context, snapshots, Protocol.SNAPSHOT_PATH);
+        addUploadsTo(context);
         mount(context, new GetServlet(guard, responses::probing), Protocol.PROBING_PATH);
         mount(context, new GetServlet(guard, responses::version), Protocol.VERSION_PATH);
         mount(context, new GetServlet(guard, responses::members), Protocol.MEMBERS_PATH);
@@ -82,9 +83,8 @@ public final class RaftServlets {
         mount(context, streams, Protocol.STREAM_PATH + "/*");
     }
 
-    /** Mounts only the servlets for snapshots; otherwise as {@link #addTo}. */
-    public void addSnapshotsTo(ServletContextHandler context) {
-        mount(context, snapshots, Protocol.SNAPSHOT_PATH);
+    /** Mounts only the servlet for resumable uploads; otherwise as {@link #addTo}. */
+    public void addUploadsTo(ServletContextHandler context) {
         mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
     }
 

@@ -24,6 +24,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
@@ -38,6 +39,9 @@ import org.slf4j.LoggerFactory;
 final class UploadServlet extends HttpServlet {
     private static final long serialVersionUID = 1;
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
+
+    /** Below the size at which a small heap gives an array regions of its own. */
+    private static final int PIECE_BYTES = 128 << 10;
 
     /** WIRE: a sender recognizes these only by their exact words. */
     private static final Set<Refusal> WITHOUT_CAUSE = EnumSet.of(
@@ -87,13 +91,13 @@ final class UploadServlet extends HttpServlet {
 
     private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RefusedException {
         UploadHeaders headers = new UploadHeaders(request::getHeader);
-        Function<ByteBuffer, UploadRequest> withBody;
+        Function<List<ByteBuffer>, UploadRequest> withBody;
         int limit = 0;
         try {
             if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
                 long offset = headers.offset();
                 int checksum = headers.checksum();
-                withBody = body -> new Part(id, offset, checksum, List.of(body));
+                withBody = body -> new Part(id, offset, checksum, body);
                 limit = uploads.maxPartBytes();
             } else {
                 UploadRequest whole = switch (request.getMethod()) {
@@ -111,26 +115,23 @@ final class UploadServlet extends HttpServlet {
         }
         // A proxy may pass a body on in chunks, without its length.
         int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
-        MemoryBudget.Charge charge =
-                environment.received().shareOf(Optional.of(sender.id())).open();
-        ByteBuffer body = allocate(capacity, charge);
+        MemoryBudget.Charge charge = guard.charge(Optional.of(sender));
+        try {
+            charge.expect(capacity);
+        } catch (MemoryLimitException e) {
+            throw outOfMemory(e);
+        }
         AsyncContext exchange = Exchanges.open(request);
-        Consumer<ByteBuffer> whole = bytes -> uploads.handle(sender, withBody.apply(bytes), result -> {
+        Consumer<List<ByteBuffer>> whole = bytes -> uploads.handle(sender, withBody.apply(bytes), result -> {
             charge.close();
             respond(exchange, result);
         });
-        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, body, charge, whole))
+        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, capacity, charge, whole))
                 .start();
     }
 
-    private static ByteBuffer allocate(int bytes, MemoryBudget.Charge charge) throws RefusedException {
-        try {
-            charge.cover(bytes);
-            return ByteBuffer.allocate(bytes);
-        } catch (MemoryLimitException | OutOfMemoryError e) {
-            charge.close();
-            throw new RefusedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(e.getMessage()), e);
-        }
+    private static RefusedException outOfMemory(Throwable cause) {
+        return new RefusedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
     }
 
     private static RefusedException tooLarge(long bytes, int limit) {
@@ -144,18 +145,22 @@ final class UploadServlet extends HttpServlet {
                 : new RefusedException(refused.refusal(), refused.why(), refused.why());
     }
 
-    /** Collects the body of a request. */
+    /** Collects the body of a request. A length that is only announced takes no memory from others. */
     private final class Body implements ContentReader.Sink {
         private final AsyncContext exchange;
-        private final ByteBuffer bytes;
+        private final int capacity;
+        private final List<ByteBuffer> pieces = new ArrayList<>();
         private final MemoryBudget.Charge charge;
-        private final Consumer<ByteBuffer> whole;
+        private final Consumer<List<ByteBuffer>> whole;
         private final MinDataRate pace =
                 new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
 
-        Body(AsyncContext exchange, ByteBuffer bytes, MemoryBudget.Charge charge, Consumer<ByteBuffer> whole) {
+        private ByteBuffer last = ByteBuffer.allocate(0);
+        private int length;
+
+        Body(AsyncContext exchange, int capacity, MemoryBudget.Charge charge, Consumer<List<ByteBuffer>> whole) {
             this.exchange = exchange;
-            this.bytes = bytes;
+            this.capacity = capacity;
             this.charge = charge;
             this.whole = whole;
         }
@@ -163,16 +168,35 @@ final class UploadServlet extends HttpServlet {
         @Override
         public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
             pace.arrived(arrived.remaining());
-            if (arrived.remaining() > bytes.remaining()) {
-                throw tooLarge((long) bytes.position() + arrived.remaining(), bytes.capacity());
+            if (arrived.remaining() > capacity - length) {
+                throw tooLarge((long) length + arrived.remaining(), capacity);
             }
-            bytes.put(arrived);
+            while (arrived.hasRemaining()) {
+                if (!last.hasRemaining()) {
+                    grow(Math.min(Math.max(length, arrived.remaining()), Math.min(PIECE_BYTES, capacity - length)));
+                }
+                int count = Math.min(arrived.remaining(), last.remaining());
+                last.put(arrived.slice(arrived.position(), count));
+                arrived.position(arrived.position() + count);
+                length += count;
+            }
             return true;
+        }
+
+        private void grow(int bytes) throws RefusedException {
+            try {
+                charge.cover(length + bytes);
+                last = ByteBuffer.allocate(bytes);
+                pieces.add(last);
+            } catch (MemoryLimitException | OutOfMemoryError e) {
+                throw outOfMemory(e);
+            }
         }
 
         @Override
         public void end() {
-            whole.accept(bytes.flip());
+            pieces.forEach(ByteBuffer::flip);
+            whole.accept(pieces);
         }
 
         @Override

@@ -1,0 +1,102 @@
+package dev.rafthttp.internal.simulation;
+
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The snapshot folder of one process, in memory. Its methods throw {@link UncheckedIOException}. */
+final class Disk {
+
+    /** Less than some snapshots. */
+    private static final long SMALL_QUOTA = 160 << 10;
+
+    final FileSnapshotStore store;
+    private final World world;
+    private final Path root;
+
+    private interface Work<T> {
+        T run() throws IOException;
+    }
+
+    Disk(World world) {
+        this.world = world;
+        root = Jimfs.newFileSystem(Configuration.unix().toBuilder()
+                        .setFileTimeSource(() -> FileTime.from(Instant.EPOCH.plusNanos(world.now())))
+                        .build())
+                .getPath("/");
+        store = new FileSnapshotStore(root.resolve("snapshots"), world.chance(4) ? SMALL_QUOTA : Long.MAX_VALUE);
+    }
+
+    private static <T> T unchecked(Work<T> work) {
+        try {
+            return work.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    List<Path> files() {
+        return unchecked(() -> {
+            try (Stream<Path> files = Files.list(store.folder())) {
+                return files.sorted().toList();
+            }
+        });
+    }
+
+    /** A copy of the files as they are now, as a kill leaves them; or a power cut, which shortens or damages them. */
+    Disk afterCrash(boolean isPowerCut) {
+        Disk next = new Disk(world);
+        for (Path file : files()) {
+            byte[] bytes = unchecked(() -> Files.readAllBytes(file));
+            byte[] left = isPowerCut ? Arrays.copyOf(bytes, world.random.nextInt(bytes.length + 1)) : bytes;
+            if (isPowerCut && left.length > 0 && world.chance(2)) {
+                left[world.random.nextInt(left.length)] ^= 1;
+            }
+            unchecked(() ->
+                    Files.write(next.store.folder().resolve(file.getFileName().toString()), left));
+        }
+        return next;
+    }
+
+    /** Opens data that takes space until it is closed. */
+    SeekableByteChannel open(ByteString data) {
+        return unchecked(() -> {
+            Path file = Files.write(root.resolve("data"), data.toByteArray());
+            SeekableByteChannel channel = Files.newByteChannel(file);
+            Files.delete(file);
+            return channel;
+        });
+    }
+
+    /** Reads stored snapshot data, and deletes it. */
+    ByteString claim(SnapshotMetadata metadata) {
+        return unchecked(() -> {
+            byte[] bytes = Files.readAllBytes(store.path(metadata.getTerm(), metadata.getIndex()));
+            store.delete(metadata.getTerm(), metadata.getIndex());
+            return ByteString.copyFrom(bytes);
+        });
+    }
+
+    /** Returns how many bytes were still in use, also by files that are deleted and open. */
+    long close() {
+        return unchecked(() -> {
+            FileStore space = Files.getFileStore(root);
+            long used = space.getTotalSpace() - space.getUnallocatedSpace();
+            root.getFileSystem().close();
+            return used;
+        });
+    }
+}

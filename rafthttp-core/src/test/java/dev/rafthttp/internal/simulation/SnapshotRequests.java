@@ -1,0 +1,180 @@
+package dev.rafthttp.internal.simulation;
+
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.SnapshotClient;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.snapshot.SnapshotTransfer;
+import dev.rafthttp.internal.snapshot.UploadRequest;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadResponse;
+import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** What the client and server modules do for the snapshots to one peer, with the faults of the network and of proxies. */
+final class SnapshotRequests implements SnapshotClient {
+
+    private final World world;
+    private final Network network;
+    private final Member client;
+    private final MemberId server;
+
+    /** The limit of a proxy on the way. */
+    private final int maxBodyBytes;
+
+    SnapshotRequests(World world, Network network, Member client, MemberId server) {
+        this.world = world;
+        this.network = network;
+        this.client = client;
+        this.server = server;
+        this.maxBodyBytes = world.chance(2) ? UploadRequest.MIN_PART_BYTES : Integer.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return client.isRunning();
+    }
+
+    @Override
+    public Cancellable request(URI url, UploadRequest request, Outcome outcome) {
+        return new Exchange(request, outcome);
+    }
+
+    private boolean isFault(int in) {
+        return network.losesPosts() && world.chance(in);
+    }
+
+    private final class Exchange implements Cancellable {
+        private final Outcome outcome;
+        private final Socket near;
+        private boolean isOver;
+        private boolean isDamaged;
+        private boolean isResponded;
+
+        Exchange(UploadRequest request, Outcome outcome) {
+            this.outcome = outcome;
+            near = network.connect(client, server, far -> pass(far, request));
+            near.onClose(cause -> end(() -> outcome.failed(new PeerUnreachableException("no response: " + cause))));
+            // Parts are the most frequent requests, and the others have the most cases.
+            if (isFault(request instanceof Part ? 40 : 6)) {
+                world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
+            }
+        }
+
+        private void end(Runnable told) {
+            if (!isOver) {
+                isOver = true;
+                told.run();
+            }
+        }
+
+        @Override
+        public void cancel() {
+            end(() -> outcome.failed(new PeerUnreachableException("aborted")));
+            near.close(new IOException("aborted"));
+        }
+
+        private void pass(Socket far, UploadRequest sent) {
+            UploadRequest request = sent instanceof Part part ? copy(part) : sent;
+            if (request instanceof Part part && part.bytes() > maxBodyBytes) {
+                far.send(() -> end(() -> outcome.failed(new FrameTooLargeException("413"))));
+            } else if (!isFault(40)) {
+                serve(far, request);
+            } else {
+                // The sender is told of a failure, and the request is lost, or arrives after later ones.
+                far.close(new IOException("bad gateway"));
+                if (world.chance(2)) {
+                    far.owner.host.schedule(() -> serve(far, request), world.random.nextLong(100 * World.MILLIS));
+                }
+            }
+        }
+
+        /** As late as possible, so that it shows if the sender uses the buffer again too early. */
+        private Part copy(Part part) {
+            ByteBuffer body = ByteBuffer.allocate(part.bytes());
+            part.body().forEach(piece -> body.put(piece.duplicate()));
+            List<ByteBuffer> pieces = List.of(body.flip());
+            isDamaged = isFault(40);
+            if (isDamaged) {
+                body.array()[world.random.nextInt(body.limit())] ^= (byte) (1 << world.random.nextInt(Byte.SIZE));
+            }
+            // Some damage escapes the checksum.
+            return isDamaged && world.chance(3)
+                    ? Part.of(part.id(), part.offset(), pieces)
+                    : new Part(part.id(), part.offset(), part.crc32c(), pieces);
+        }
+
+        private void serve(Socket far, UploadRequest request) {
+            Uploads uploads = far.owner.uploads;
+            Peer sender = far.owner.peer(client.id);
+            if (uploads == null) {
+                far.send(() -> end(() -> outcome.unsupported(new PeerUnreachableException("404"))));
+            } else if (sender == null) {
+                respond(far, new Refused(Refusal.SENDER_NOT_FOUND, "not a peer"));
+            } else {
+                far.owner.heldRequests++;
+                uploads.handle(sender, request, response -> {
+                    far.owner.heldRequests--;
+                    respond(far, response);
+                });
+            }
+        }
+
+        private void respond(Socket far, UploadResponse response) {
+            world.require(!isResponded, () -> "a second response to one request: " + response);
+            isResponded = true;
+            if (!far.isOpen()) {
+                return;
+            }
+            far.send(() -> end(() -> {
+                if (response instanceof Refused refused) {
+                    Refusal refusal = refused.refusal();
+                    world.require(
+                            refusal != Refusal.INVALID_UPLOAD && (isDamaged || refusal != Refusal.PART_DAMAGED),
+                            () -> "the sender has caused " + refused);
+                    outcome.refused(refusal, new PeerUnreachableException(refusal.words()));
+                } else {
+                    outcome.responded(response);
+                }
+            }));
+        }
+    }
+
+    /** Stands in for etcd's single request, whose code is in the other modules. */
+    @Override
+    public SnapshotTransfer post(
+            Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler pacing) {
+        CompletableFuture<Void> outcome = new CompletableFuture<>();
+        return new SnapshotTransfer() {
+            @Override
+            public CompletionStage<Void> send() {
+                client.host.schedule(
+                        () -> end(new PeerUnreachableException("the single post has ended")),
+                        world.random.nextLong(200 * World.MILLIS));
+                return outcome;
+            }
+
+            @Override
+            public void end(RaftTransportException cause) {
+                SnapshotSender.close(data);
+                delivery.failed(cause);
+                outcome.completeExceptionally(cause);
+            }
+        };
+    }
+}

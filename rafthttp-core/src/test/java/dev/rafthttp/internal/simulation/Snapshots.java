@@ -1,0 +1,160 @@
+package dev.rafthttp.internal.simulation;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.snapshot.SeekableData;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Sends snapshots with data, and checks each: Raft gets the right data, at most once, and the sender's Raft exactly one report. */
+final class Snapshots {
+
+    /** Parts of the errors that the histories should reach. */
+    private static final List<String> ERRORS =
+            List.of("not enough space", "is a stream", "may or may not", "no progress", "was removed", "single post");
+
+    private final World world;
+    private final Checker checker;
+
+    /** By their numbers, which their messages carry as {@code commit}. */
+    private final List<Content> contents = new ArrayList<>();
+
+    /** For each outcome plus one, and for each report minus one. */
+    private final Map<Report, Integer> unreported = new HashMap<>();
+
+    private int underWay;
+
+    private record Report(Member from, MemberId to, SnapshotStatus status) {}
+
+    /** A message and its data, which may be sent several times. */
+    private static final class Content {
+        final Message message;
+        final ByteString data;
+        int sent;
+        int arrived;
+        int finished;
+
+        Content(Message message, ByteString data) {
+            this.message = message;
+            this.data = data;
+        }
+    }
+
+    Snapshots(World world, Checker checker) {
+        this.world = world;
+        this.checker = checker;
+    }
+
+    /** Few indexes and sizes, so that the receiver often has a part of the same data, or of other data, under an index. */
+    private Content newContent(Link link, int bytes) {
+        int same = world.chance(3) ? world.random.nextInt(bytes + 1) : bytes;
+        ByteString data = Checker.DATA.substring(0, same).concat(Checker.DATA.substring(same + 1, bytes + 1));
+        Message message = Message.newBuilder()
+                .setType(MessageType.MsgSnap)
+                .setFrom(link.owner.id.value())
+                .setTo(link.to.value())
+                .setTerm(1)
+                .setCommit(contents.size())
+                .setSnapshot(Snapshot.newBuilder()
+                        .setData(Checker.DATA.substring(0, world.chance(10) ? 70 << 10 : 0))
+                        .setMetadata(SnapshotMetadata.newBuilder()
+                                .setTerm(link.owner.id.value())
+                                .setIndex(1 + world.random.nextInt(2))))
+                .build();
+        Content content = new Content(message, data);
+        contents.add(content);
+        return content;
+    }
+
+    /** Also those of earlier processes of the two members. */
+    private Stream<Content> between(Link link) {
+        return contents.stream()
+                .filter(each ->
+                        each.message.getFrom() == link.owner.id.value() && each.message.getTo() == link.to.value());
+    }
+
+    int sentBetween(Link link) {
+        return (int) between(link).count();
+    }
+
+    /** Sends a new snapshot, or the last one to that member again. */
+    void sendAny(Link link) {
+        Content content = between(link)
+                .reduce((earlier, later) -> later)
+                .filter(each -> world.chance(3))
+                .orElseGet(() -> newContent(link, world.anyOf(List.of(0, 1_000, 90_000, 200_000, 200_000))));
+        boolean isSeekable = world.chance(2);
+        send(link, content, isSeekable, isSeekable || world.chance(2), failure -> {
+            ERRORS.stream().filter(failure::contains).forEach(error -> checker.saw("snapshot: " + error));
+            world.require(!failure.contains("cannot be sent"), () -> failure);
+        });
+    }
+
+    void sendWithoutFaults(Link link) {
+        send(
+                link,
+                newContent(link, 50_000),
+                true,
+                true,
+                failure -> world.require(false, () -> "a snapshot failed, although there is no fault: " + failure));
+    }
+
+    private void send(Link link, Content content, boolean isSeekable, boolean hasSize, Consumer<String> failed) {
+        SeekableByteChannel channel = link.owner.disk().open(content.data);
+        content.sent++;
+        underWay++;
+        link.sendSnapshot(
+                        content.message,
+                        isSeekable ? new SeekableData(channel) : Channels.newInputStream(channel),
+                        hasSize ? content.data.size() : -1)
+                .whenComplete((done, failure) -> {
+                    underWay--;
+                    require(!channel.isOpen(), content, "has ended, and its data is open");
+                    SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
+                    unreported.merge(new Report(link.owner, link.to, status), 1, Integer::sum);
+                    if (failure == null) {
+                        require(++content.finished <= content.arrived, content, "has finished, but not arrived");
+                        checker.saw(isSeekable ? "snapshot: seekable" : "snapshot: stream");
+                    } else {
+                        failed.accept(String.valueOf(failure.getMessage()));
+                    }
+                });
+    }
+
+    void reported(Member from, MemberId to, SnapshotStatus status) {
+        world.note(status == SnapshotStatus.FINISH ? 1 : 2);
+        unreported.merge(new Report(from, to, status), -1, Integer::sum);
+    }
+
+    void arrived(Member receiver, Message message) {
+        Content content = contents.get((int) message.getCommit());
+        require(content.message.equals(message) && message.getTo() == receiver.id.value(), content, "was altered");
+        require(
+                content.data.equals(receiver.disk().claim(message.getSnapshot().getMetadata())),
+                content,
+                "came with wrong data");
+        require(++content.arrived <= content.sent, content, "was delivered twice");
+    }
+
+    private void require(boolean holds, Content content, String otherwise) {
+        world.require(holds, () -> "snapshot number " + content.message.getCommit() + " " + otherwise);
+    }
+
+    /** What holds when everything has ended. */
+    void checkClosed() {
+        world.require(underWay == 0, () -> underWay + " snapshots have no outcome");
+        unreported.forEach((report, missing) -> world.require(
+                missing == 0, () -> missing + " reports of " + report.status + " are missing at " + report.from.id));
+    }
+}

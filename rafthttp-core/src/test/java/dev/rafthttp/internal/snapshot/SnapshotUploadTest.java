@@ -1,0 +1,317 @@
+package dev.rafthttp.internal.snapshot;
+
+import static dev.rafthttp.SnapshotStatus.FAILURE;
+import static dev.rafthttp.SnapshotStatus.FINISH;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The sender and the receiver of uploads together, in virtual time. */
+class SnapshotUploadTest {
+    private static final int QUOTA = 16 << 20;
+    private static final int SLOW = TransportConfig.MIN_SNAPSHOT_RATE;
+
+    @AutoClose
+    private final UploadFixture receiver = new UploadFixture(QUOTA);
+
+    private final Peer peer = receiver.newPeer();
+    private final SnapshotScheduler pacing = new SnapshotScheduler(
+            PeerFixture.config(config -> config.concurrentSnapshots(2)), receiver.member.scheduler);
+    private final SnapshotSender sender = new SnapshotSender(receiver.environment, peer, pacing, new Client());
+    private final List<Part> parts = new ArrayList<>();
+    private Predicate<UploadRequest> losesResponse = request -> false;
+
+    /** Each request takes a millisecond. */
+    private final class Client implements SnapshotClient {
+        @Override
+        public boolean isRunning() {
+            return true;
+        }
+
+        @Override
+        public Cancellable request(URI url, UploadRequest request, Outcome outcome) {
+            if (request instanceof Part part) {
+                parts.add(part);
+            }
+            Consumer<UploadResponse> responder = response -> {
+                if (losesResponse.test(request)) {
+                    outcome.failed(new PeerUnreachableException("reset"));
+                } else if (response instanceof Refused refused) {
+                    outcome.refused(refused.refusal(), new PeerUnreachableException(refused.why()));
+                } else {
+                    outcome.responded(response);
+                }
+            };
+            return receiver.member.scheduler.schedule(
+                    () -> receiver.uploads.handle(receiver.sender, request, responder), 1_000_000);
+        }
+
+        @Override
+        public SnapshotTransfer post(
+                Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler rate) {
+            throw new AssertionError("the peer takes uploads");
+        }
+    }
+
+    private static ByteString data(long seed, int bytes) {
+        byte[] data = new byte[bytes];
+        new SplittableRandom(seed).nextBytes(data);
+        return ByteString.copyFrom(data);
+    }
+
+    private CompletableFuture<Void> send(long index, InputStream data, long size) {
+        return sender.send(UploadFixture.message(index), data, size).toCompletableFuture();
+    }
+
+    private CompletableFuture<Void> send(long index, ByteString data) {
+        return send(index, data.newInput(), data.size());
+    }
+
+    private static void assertFailed(CompletableFuture<Void> outcome, String why) {
+        assertThat(outcome).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining(why);
+    }
+
+    private void assertReported(SnapshotStatus... statuses) {
+        assertThat(receiver.member.raft.snapshots())
+                .extracting(RecordingCallback.SnapshotReport::status)
+                .containsExactly(statuses);
+    }
+
+    private SnapshotProgress progress() {
+        return peer.status().snapshots().get(0);
+    }
+
+    /** Leaves a file as an earlier try would. */
+    private Path leave(long index, ByteString data) throws IOException {
+        Path file = new UploadFolder(receiver.store, SnapshotRetention.NONE, any -> false)
+                .pathOf(receiver.sender.id(), 0, index);
+        return Files.write(file, data.toByteArray());
+    }
+
+    @Test
+    void shouldSucceedWhenTheReceiverWorksForLongerThanTheSnapshotTimeout() {
+        CompletableFuture<Void> taken = new CompletableFuture<>();
+        receiver.taken = taken;
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+
+        receiver.pass(ofMinutes(5));
+        assertThat(progress().state()).isEqualTo(State.COMPLETING);
+        assertThat(progress().retries()).isEmpty();
+        taken.complete(null);
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+        assertThat(receiver.received).hasSize(1);
+        assertReported(FINISH);
+    }
+
+    @Test
+    void shouldFailWhenTheReceiverNeverEndsItsWork() {
+        receiver.taken = new CompletableFuture<>();
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+
+        receiver.pass(ofMinutes(11));
+
+        assertFailed(outcome, "has made no progress");
+        assertReported(FAILURE);
+    }
+
+    @Test
+    void shouldFailWithTheLastErrorWhenNothingMovesForTheSnapshotTimeout() {
+        losesResponse = request -> !parts.isEmpty();
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+
+        receiver.pass(ofSeconds(29));
+        assertThat(progress().retries()).containsOnlyKeys(RetryReason.CONNECTION);
+        assertThat(progress().lastError()).contains("reset");
+        receiver.pass(ofSeconds(2));
+
+        assertFailed(outcome, "at byte 0; the last error: reset");
+        assertReported(FAILURE);
+    }
+
+    @Test
+    void shouldKeepToTheRateAndShowTheProgressWhenTheRateIsChanged() {
+        ByteString data = data(1, 100 * SLOW);
+        pacing.setRate(SLOW);
+        CompletableFuture<Void> outcome = send(7, data);
+
+        receiver.pass(ofSeconds(60));
+        for (SnapshotProgress end :
+                List.of(progress(), receiver.sender.status().snapshots().get(0))) {
+            assertThat(end.index()).isEqualTo(7);
+            assertThat(end.state()).isEqualTo(State.TRANSFERRING);
+            assertThat(end.bytes()).isBetween(59L * SLOW, 61L * SLOW);
+            assertThat(end.bytesPerSecond()).isBetween(SLOW * 95L / 100, SLOW * 105L / 100);
+            assertThat(end.remaining().orElseThrow()).isBetween(ofSeconds(38), ofSeconds(42));
+        }
+        pacing.setRate(10 * SLOW);
+        receiver.pass(ofSeconds(2));
+        assertThat(progress().bytes()).isBetween(79L * SLOW, 81L * SLOW);
+        pacing.setRate(0);
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+        assertThat(receiver.received).containsExactly(data);
+        assertThat(peer.status().snapshots()).isEmpty();
+        assertThat(receiver.sender.status().snapshots()).isEmpty();
+    }
+
+    @Test
+    void shouldQueueWhenTheLimitIsReachedOrTheSameSnapshotIsUnderWay() {
+        pacing.setRate(SLOW);
+        List<CompletableFuture<Void>> outcomes = Stream.of(1, 1, 2, 3)
+                .map(index -> send(index, data(index, 20 * SLOW)))
+                .toList();
+
+        receiver.pass(ofSeconds(35));
+        assertThat(peer.status().snapshots())
+                .extracting(SnapshotProgress::state)
+                .containsExactly(State.TRANSFERRING, State.QUEUED, State.TRANSFERRING, State.QUEUED);
+        receiver.pass(ofSeconds(50));
+
+        assertThat(outcomes).allSatisfy(outcome -> assertThat(outcome).isCompleted());
+    }
+
+    @Test
+    void shouldLetNoSenderWaitForFiveSecondsWhenTheRateIsLoweredToTheMinimum() {
+        pacing.setRate(SLOW);
+
+        // Pieces that were sized while there was no limit.
+        for (int i = 0; i < TransportConfig.MAX_CONCURRENT_SNAPSHOTS; i++) {
+            assertThat(Duration.ofNanos(pacing.reserve(UploadRequest.MAX_PART_BYTES)))
+                    .isLessThan(ofSeconds(4));
+        }
+        assertThat(pacing.pieceBytes(Long.MAX_VALUE)).isLessThanOrEqualTo(SLOW / 4);
+    }
+
+    @Test
+    void shouldBeginAgainWhenSeekableDataHasChanged() throws IOException {
+        ByteString data = data(1, 10 << 20);
+        leave(1, data(2, 9 << 20));
+        Path file = Files.write(receiver.store.folder().resolveSibling("data"), data.toByteArray());
+
+        CompletableFuture<Void> outcome = send(1, new SeekableData(Files.newByteChannel(file)), data.size());
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+        assertThat(receiver.received).containsExactly(data);
+    }
+
+    @Test
+    void shouldFailOnceWhenAStreamHasChangedBeyondItsBuffer() throws IOException {
+        ByteString data = data(1, 10 << 20);
+        leave(1, data(2, 9 << 20));
+
+        CompletableFuture<Void> first = send(1, data);
+        CompletableFuture<Void> second = send(1, data);
+        receiver.pass(ofSeconds(1));
+
+        assertFailed(first, "has to begin again, but its data is a stream");
+        assertThat(second).isCompleted();
+        assertThat(receiver.received).containsExactly(data);
+        assertReported(FAILURE, FINISH);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotDeliverTwiceWhenTheLastResponseIsLost(boolean restarts) {
+        losesResponse = request -> {
+            if (request instanceof Complete) {
+                losesResponse = later -> false;
+                if (restarts) {
+                    receiver.restart();
+                }
+            }
+            return request instanceof Complete;
+        };
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isDone();
+        assertThat(receiver.received).hasSize(1);
+        assertReported(restarts ? FAILURE : FINISH);
+    }
+
+    @Test
+    void shouldDeleteAPartialFileWhenItIsAnHourOld() throws IOException {
+        Path file = leave(1, data(1, 100));
+
+        receiver.pass(ofMinutes(59));
+        assertThat(file).exists();
+        receiver.pass(ofMinutes(3));
+
+        assertThat(receiver.files()).isEmpty();
+    }
+
+    @Test
+    void shouldDeleteTheOldestPartialFileWhenItsSpaceIsNeeded() throws IOException {
+        leave(3, data(1, 200));
+        receiver.pass(ofSeconds(1));
+        Path newer = leave(2, data(1, 200));
+        Path stored = Files.write(receiver.store.path(1, 1), new byte[QUOTA - 400]);
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+        assertThat(receiver.files()).containsExactly(stored, newer);
+    }
+
+    @Test
+    void shouldDeleteAFileThatWasBeingHandedOverWhenItStarts() throws IOException {
+        Path file = leave(1, data(1, 100));
+        Files.move(file, UploadFolder.takenPathOf(file));
+
+        receiver.restart();
+        receiver.pass(Duration.ZERO);
+
+        assertThat(receiver.files()).isEmpty();
+    }
+
+    @Test
+    void shouldRefuseAndLeaveNothingWhenDataOfUnknownSizeExceedsTheQuota() throws IOException {
+        Path stored = Files.write(receiver.store.path(1, 1), new byte[QUOTA - 50_000]);
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100_000).newInput(), -1);
+        receiver.pass(ofSeconds(1));
+
+        assertFailed(outcome, "more bytes are needed");
+        assertThat(receiver.files()).containsExactly(stored);
+    }
+}

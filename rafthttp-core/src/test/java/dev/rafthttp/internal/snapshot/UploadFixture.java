@@ -1,0 +1,92 @@
+package dev.rafthttp.internal.snapshot;
+
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** The receiver of uploads from member 2, with a folder in memory. All tasks run while its virtual time passes. */
+final class UploadFixture implements AutoCloseable {
+    final PeerFixture member = new PeerFixture();
+    final PeerEnvironment environment =
+            member.environment(config -> config, task -> member.scheduler.schedule(task, 0));
+    final Peer sender = newPeer();
+    final FileSnapshotStore store;
+
+    /** The data of each snapshot that Raft was given. */
+    final List<ByteString> received = new ArrayList<>();
+
+    CompletionStage<Void> taken = RaftCallback.TAKEN;
+    Uploads uploads;
+
+    UploadFixture(long quota) {
+        FileSystem memory = Jimfs.newFileSystem(Configuration.unix().toBuilder()
+                .setBlockSize(512)
+                .setFileTimeSource(() -> FileTime.from(member.scheduler.now()))
+                .build());
+        store = new FileSnapshotStore(memory.getPath("/snapshots"), quota);
+        uploads = start();
+    }
+
+    static Message message(long index) {
+        return TestMessages.fromPeer(TestMessages.snapshot(index));
+    }
+
+    Peer newPeer() {
+        return new Peer(
+                environment,
+                new MemberId(2),
+                List.of(URI.create("http://10.0.0.2:2380")),
+                Dialect.PUSH,
+                false,
+                (url, message, outcome) -> outcome.failed(new IOException("nothing is posted here")));
+    }
+
+    private Uploads start() {
+        Uploads started = new Uploads(environment, store, (snapshot, data) -> {
+            received.add(ByteString.copyFrom(data.readAllBytes()));
+            return taken;
+        });
+        started.start();
+        return started;
+    }
+
+    void restart() {
+        uploads.close();
+        uploads = start();
+    }
+
+    void pass(Duration time) {
+        member.scheduler.advance(time);
+    }
+
+    List<Path> files() throws IOException {
+        try (Stream<Path> files = Files.list(store.folder())) {
+            return files.sorted().toList();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.folder().getFileSystem().close();
+    }
+}

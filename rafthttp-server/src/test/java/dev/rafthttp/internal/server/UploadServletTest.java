@@ -1,0 +1,115 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
+import dev.rafthttp.internal.snapshot.UploadRequest;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.GeneratedData;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** How the bodies of parts are read. */
+class UploadServletTest {
+    private final MemoryBudget budget = new MemoryBudget(256 << 20);
+
+    @AutoClose
+    private final ListeningTransport member;
+
+    @AutoClose
+    private final ScriptedPeer peer;
+
+    private final String location;
+
+    UploadServletTest(@TempDir Path folder) throws IOException {
+        TransportConfig config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+                .streamTimeout(Duration.ofMinutes(1))
+                .snapshotTimeout(Duration.ofMinutes(5))
+                .build();
+        member = ListeningTransport.builder(config, new RecordingCallback())
+                .listen("127.0.0.1", 0)
+                .received(budget)
+                .snapshots(new FileSnapshotStore(folder))
+                .build();
+        member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
+        member.start();
+        peer = new ScriptedPeer(member.urls().get(0));
+        // A busy member responds with 202 first.
+        location = Objects.requireNonNull(await().until(this::offer, Objects::nonNull));
+    }
+
+    private @Nullable String offer() throws IOException {
+        peer.send(request("POST", Protocol.UPLOADS_PATH)
+                .with(UploadHeaders.SNAPSHOT, "1-1")
+                .bytes());
+        return peer.readResponse().header("Location");
+    }
+
+    private static Request request(String method, String path) {
+        return new Request(method, path)
+                .with(Protocol.RAFT_TO, ReceivingMember.ID.toString())
+                .with(UploadHeaders.COMPLETE, UploadHeaders.FALSE);
+    }
+
+    private Request part(byte[] body) {
+        int checksum = Part.of("", 0, List.of(ByteBuffer.wrap(body))).crc32c();
+        return request("PATCH", location)
+                .with(UploadHeaders.OFFSET, "0")
+                .with(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(checksum));
+    }
+
+    @Test
+    void shouldTakeMemoryOnlyForWhatArrivesAndNotFromTheStreamsWhenTheSenderIsNotProved() throws IOException {
+        byte[] body = new byte[UploadRequest.MAX_PART_BYTES];
+        peer.send(part(body)
+                .with("Content-Length", Integer.toString(body.length))
+                .with("Expect", "100-continue")
+                .bytes());
+        assertThat(peer.readHead().status()).isEqualTo(100);
+        assertThat(budget.bytes()).isZero();
+
+        peer.send(Arrays.copyOf(body, body.length - 1));
+        await().until(() -> budget.bytes() > body.length / 2);
+        assertThat(budget.shareOf(Optional.of(ReceivingMember.PEER)).bytes()).isZero();
+
+        peer.close();
+        await().until(() -> budget.bytes() == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 204", "1, 413"})
+    void shouldKeepToTheLimitWhenAProxySendsAPartInChunks(int excess, int status) throws IOException {
+        byte[] body = new GeneratedData(1, UploadRequest.MAX_PART_BYTES + excess).readAllBytes();
+        peer.send(part(body).with("Transfer-Encoding", "chunked").bytes());
+
+        peer.sendChunk(Arrays.copyOf(body, 3));
+        peer.sendChunk(Arrays.copyOfRange(body, 3, body.length));
+        if (excess == 0) {
+            peer.endBody();
+        }
+
+        assertThat(peer.readResponse().status()).isEqualTo(status);
+        assertThat(budget.bytes()).isZero();
+    }
+}

@@ -1,0 +1,311 @@
+package dev.rafthttp.resilience;
+
+import static dev.rafthttp.SnapshotStatus.FAILURE;
+import static dev.rafthttp.SnapshotStatus.FINISH;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.snapshot.UploadRequest;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Resumable snapshots between two transports, through a proxy that interrupts them at a known byte. */
+class SnapshotUploadIT {
+    private static final MemberId LEADER = new MemberId(1);
+    private static final MemberId FOLLOWER = new MemberId(2);
+    private static final URI NOWHERE = URI.create("http://127.0.0.1:9");
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Pattern OFFSET = Pattern.compile("\r\nUpload-Offset: (\\d+)");
+    private static final int BYTES = 3_000_000;
+    private static final int HELD_FROM = 1_000_000;
+
+    private final RecordingCallback leaderRaft = new RecordingCallback();
+    private final RecordingCallback followerRaft = new RecordingCallback();
+    private final Queue<String> retries = new ConcurrentLinkedQueue<>();
+    private final Queue<Long> offsets = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final Path file;
+    private final FileSnapshotStore store;
+    private final HttpProxy proxy = new HttpProxy(NOWHERE, HttpProxy.Chunked.PASSED);
+    private JettyRaftTransport follower;
+    private JettyRaftTransport leader;
+
+    SnapshotUploadIT(@TempDir Path folder) throws IOException {
+        file = folder.resolve("data");
+        Files.copy(new GeneratedData(1, BYTES), file);
+        store = new FileSnapshotStore(folder.resolve("snapshots"), 2L * BYTES);
+        follower = startFollower();
+        leader = startLeader();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        released.complete(null);
+        leader.close();
+        follower.close();
+        proxy.close();
+    }
+
+    /** No timeout is so short that a busy machine causes a retry. */
+    private JettyRaftTransport.Builder member(MemberId id) {
+        return JettyRaftTransport.builder(id, new ClusterId(0xcafe))
+                .dialTimeout(PATIENCE)
+                .streamTimeout(PATIENCE)
+                .snapshotTimeout(PATIENCE)
+                .listener(peer -> new PeerListener() {
+                    @Override
+                    public void snapshotRetried(Direction direction, RetryReason reason) {
+                        retries.add(direction + " " + reason);
+                    }
+                });
+    }
+
+    private JettyRaftTransport startFollower() {
+        JettyRaftTransport started =
+                member(FOLLOWER).listen("127.0.0.1", 0).snapshots(store).build(followerRaft);
+        started.addPeer(LEADER, List.of(NOWHERE));
+        started.start();
+        proxy.target = started.urls().get(0);
+        return started;
+    }
+
+    private JettyRaftTransport startLeader() {
+        JettyRaftTransport started = member(LEADER).build(leaderRaft);
+        started.addPeer(FOLLOWER, List.of(proxy.url()));
+        started.start();
+        return started;
+    }
+
+    private static Message message(int inlineBytes) {
+        return TestMember.message(MessageType.MsgSnap, 1, 2, 0).toBuilder()
+                .setSnapshot(Snapshot.newBuilder()
+                        .setData(ByteString.copyFrom(new byte[inlineBytes]))
+                        .setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(7)))
+                .build();
+    }
+
+    private CompletionStage<Void> send() {
+        return leader.sendSnapshot(message(0), file);
+    }
+
+    private static long offsetOf(String head) {
+        Matcher offset = OFFSET.matcher(head);
+        return offset.find() && head.contains("Content-Digest") ? Long.parseLong(offset.group(1)) : -1;
+    }
+
+    /** Returns when the follower has stored the beginning, and the proxy holds the next part. */
+    private CompletionStage<Void> sendBeginning() {
+        AtomicBoolean isHeld = new AtomicBoolean();
+        proxy.filter = (head, body) -> {
+            if (offsetOf(head) >= HELD_FROM) {
+                isHeld.set(true);
+                released.join();
+                throw new IOException("reset");
+            }
+        };
+        CompletionStage<Void> outcome = send();
+        await().until(() -> isHeld.get()
+                && follower.status().peers().get(0).snapshots().stream().anyMatch(each -> each.bytes() >= HELD_FROM));
+        return outcome;
+    }
+
+    private void passAll(HttpProxy through) {
+        through.filter = (head, body) -> {
+            if (offsetOf(head) >= 0) {
+                offsets.add(offsetOf(head));
+            }
+        };
+    }
+
+    private void resetHeld() {
+        passAll(proxy);
+        released.complete(null);
+    }
+
+    private void assertResumed() {
+        assertThat(offsets).isNotEmpty().allMatch(offset -> offset >= HELD_FROM);
+    }
+
+    private void assertArrived(CompletionStage<Void> outcome, SnapshotStatus... reports) throws IOException {
+        assertThat(outcome).succeedsWithin(PATIENCE);
+        assertThat(followerRaft.processed()).hasSize(1);
+        assertThat(Files.mismatch(file, store.path(1, 7))).isEqualTo(-1);
+        assertThat(store.folder().toFile().list()).hasSize(1);
+        assertReported(reports);
+    }
+
+    private void assertReported(SnapshotStatus... reports) {
+        await().until(() -> leaderRaft.snapshots().size() >= reports.length);
+        leader.close();
+        assertThat(leaderRaft.snapshots())
+                .extracting(RecordingCallback.SnapshotReport::status)
+                .containsExactlyInAnyOrder(reports);
+    }
+
+    @Test
+    void shouldResumeWhenTheConnectionsAreReset() throws IOException {
+        CompletionStage<Void> outcome = sendBeginning();
+        assertThat(leader.status().peers().get(0).snapshots()).singleElement().satisfies(progress -> {
+            assertThat(progress.outbound()).isTrue();
+            assertThat(progress.totalBytes()).hasValue(BYTES + message(0).getSerializedSize() + Long.BYTES);
+        });
+
+        resetHeld();
+
+        assertArrived(outcome, FINISH);
+        assertResumed();
+        assertThat(retries).contains("OUTBOUND CONNECTION");
+    }
+
+    @Test
+    void shouldResumeOnAnotherUrlWhenThePeerHasMoved() throws IOException {
+        CompletionStage<Void> outcome = sendBeginning();
+        try (HttpProxy other = new HttpProxy(proxy.target, HttpProxy.Chunked.PASSED)) {
+            passAll(other);
+
+            leader.updatePeer(FOLLOWER, List.of(NOWHERE, other.url()));
+
+            assertArrived(outcome, FINISH);
+            assertResumed();
+        }
+    }
+
+    @Test
+    void shouldResumeWhenTheReceiverHasRestarted() throws IOException {
+        CompletionStage<Void> outcome = sendBeginning();
+
+        proxy.target = NOWHERE;
+        follower.close();
+        resetHeld();
+        follower = startFollower();
+
+        assertArrived(outcome, FINISH);
+        assertResumed();
+    }
+
+    @Test
+    void shouldResumeAStreamWhenTheSenderHasRestarted() throws IOException {
+        CompletionStage<Void> first = sendBeginning();
+
+        leader.close();
+        assertThat(first).failsWithin(PATIENCE);
+        resetHeld();
+        leader = startLeader();
+
+        assertArrived(leader.sendSnapshot(message(0), Files.newInputStream(file), -1), FAILURE, FINISH);
+        assertResumed();
+    }
+
+    @Test
+    void shouldBeginAgainWhenTheDataHasChangedBetweenTwoTries() throws IOException {
+        CompletionStage<Void> first = sendBeginning();
+        leader.close();
+        assertThat(first).failsWithin(PATIENCE);
+        resetHeld();
+        leader = startLeader();
+
+        Files.delete(file);
+        Files.copy(new GeneratedData(2, BYTES), file);
+
+        assertArrived(send(), FAILURE, FINISH);
+        assertThat(retries).contains("OUTBOUND DATA_CHANGED");
+    }
+
+    @Test
+    void shouldNameCountAndSendAgainAPartWhenAProxyFlipsABit() throws IOException {
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        proxy.filter = (head, body) -> {
+            if (offsetOf(head) == 0 && isFirst.getAndSet(false)) {
+                body[0] ^= 1;
+            }
+        };
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
+            assertArrived(send(), FINISH);
+
+            assertThat(retries).containsOnlyOnce("INBOUND DAMAGED", "OUTBOUND DAMAGED");
+            assertThat(log.warnings())
+                    .anyMatch(line -> line.contains("(damaged)") && line.contains("checksum mismatch (bytes 0 to "));
+        }
+    }
+
+    @Test
+    void shouldRefuseWithTheNumbersAndLeaveNothingWhenItWillNotFit() {
+        long length = 3L * BYTES + message(0).getSerializedSize() + Long.BYTES;
+        GeneratedData data = new GeneratedData(1, 3L * BYTES);
+
+        assertThat(leader.sendSnapshot(message(0), data, 3L * BYTES))
+                .failsWithin(PATIENCE)
+                .withThrowableThat()
+                .withMessageContainingAll("507", length + " more bytes are needed", "allow " + 2 * BYTES);
+
+        assertThat(data.position()).isZero();
+        assertThat(data.isClosed()).isTrue();
+        assertThat(store.folder()).isEmptyDirectory();
+        assertReported(FAILURE);
+    }
+
+    @Test
+    void shouldShrinkThePartsWhenAProxyRespondsWith413() throws IOException {
+        // Whether parts grow depends on the machine, so the proxy refuses the first ones.
+        proxy.maxBodyBytes = 1_000;
+        AtomicInteger largest = new AtomicInteger();
+        proxy.filter = (head, body) -> largest.accumulateAndGet(body.length, Math::max);
+        CompletionStage<Void> outcome = send();
+        await().until(() -> retries.contains("OUTBOUND PART_TOO_LARGE"));
+
+        proxy.maxBodyBytes = BYTES;
+
+        assertArrived(outcome, FINISH);
+        assertThat(largest).hasValue(UploadRequest.MIN_PART_BYTES);
+    }
+
+    @Test
+    void shouldPassAProxysLimitWhenTheMessageIsLarger() throws IOException {
+        Message large = message(1_500_000);
+
+        assertArrived(leader.sendSnapshot(large, file), FINISH);
+
+        assertThat(followerRaft.processed().get(0).equals(large)).isTrue();
+    }
+
+    @Test
+    void shouldReportAFailureWhenTheFileDoesNotExist() {
+        assertThat(leader.sendSnapshot(message(0), file.resolveSibling("missing")))
+                .failsWithin(PATIENCE)
+                .withThrowableThat()
+                .withMessageContainingAll("cannot be read", "missing");
+
+        assertReported(FAILURE);
+    }
+}
