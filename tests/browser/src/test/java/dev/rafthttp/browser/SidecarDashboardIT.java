@@ -9,11 +9,16 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.DataInputStream;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -133,6 +138,43 @@ class SidecarDashboardIT extends SidecarFixture {
         // Not always the newest event: the end of an outage may come before the last report of what it has cost.
         assertThat(page.locator("#events li:visible").filter(new Locator.FilterOptions().setHasText("bert is active")))
                 .hasCount(2);
+    }
+
+    private void limitSnapshots(int bytesPerSecond) throws Exception {
+        HttpRequest put = HttpRequest.newBuilder(nodeA.resolve("/v1/snapshot-rate"))
+                .header("Content-Type", "application/json")
+                .PUT(BodyPublishers.ofString("{\"bytesPerSecond\": " + bytesPerSecond + "}"))
+                .build();
+        assertThat(http.send(put, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void shouldShowProgressAndRetriesWhenASnapshotIsInterrupted() throws Exception {
+        a();
+        attachNodeOfA();
+        Sidecar b = b(Optional.empty());
+        awaitStreams();
+        open(1280, ColorScheme.LIGHT);
+        limitSnapshots(100_000);
+        Message.Builder message = Sidecars.message(1).toBuilder().setType(MessageType.MsgSnap);
+        message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(1);
+        byte[] frame = Sidecars.frame(message.build());
+        HttpRequest post = HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
+                .header("Content-Type", "application/octet-stream")
+                .POST(BodyPublishers.ofByteArray(Arrays.copyOf(frame, frame.length + (20 << 20))))
+                .build();
+        assertThat(http.send(post, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
+        Locator row = visible("#snapshots li");
+        assertThat(row).containsText(Pattern.compile("To bert.* of 20 MiB, .*/s, ends in "));
+
+        b.close();
+        b(Optional.empty());
+
+        assertThat(row).containsText(Pattern.compile("ends in .*Retries: .*The last: "));
+        browser.screenshot("sidecar-1280-snapshot");
+        read();
+        limitSnapshots(0);
+        assertThat(row).containsText("20 MiB, finished");
     }
 
     @Test

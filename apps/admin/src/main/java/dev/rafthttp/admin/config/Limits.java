@@ -16,6 +16,8 @@ import java.util.Map;
  * @param apiReaders how many readers of the tap there may be, and how many of events
  * @param peers how many peers or members the API accepts
  * @param snapshotBytes how many bytes the snapshot data from peers may take in its folder
+ * @param snapshotRate the first limit for snapshots that are sent, in bytes per second; 0 for none
+ * @param concurrentSnapshots how many snapshots are sent at a time
  * @param timeouts those that differ from the transport's defaults
  */
 public record Limits(
@@ -26,6 +28,8 @@ public record Limits(
         int apiReaders,
         int peers,
         long snapshotBytes,
+        long snapshotRate,
+        int concurrentSnapshots,
         Map<PeerTimeout, Duration> timeouts) {
     /** The defaults in this JVM. */
     public static final Limits OF_JVM = new Limits(
@@ -36,21 +40,53 @@ public record Limits(
             8,
             256,
             Long.MAX_VALUE,
+            0,
+            4,
             Map.of());
 
     /** A copy with other limits for the memory of messages. */
     public Limits withHeap(HeapLimits limits) {
-        return new Limits(limits, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, timeouts);
+        return new Limits(
+                limits,
+                access,
+                slowDelay,
+                apiConnections,
+                apiReaders,
+                peers,
+                snapshotBytes,
+                snapshotRate,
+                concurrentSnapshots,
+                timeouts);
     }
 
     /** A copy with other limits for senders at the ports for peers. */
     public Limits withAccess(AccessLimits limits) {
-        return new Limits(heap, limits, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, timeouts);
+        return new Limits(
+                heap,
+                limits,
+                slowDelay,
+                apiConnections,
+                apiReaders,
+                peers,
+                snapshotBytes,
+                snapshotRate,
+                concurrentSnapshots,
+                timeouts);
     }
 
     /** A copy with another limit for received snapshot data. */
     public Limits withSnapshotBytes(long bytes) {
-        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, bytes, timeouts);
+        return new Limits(
+                heap,
+                access,
+                slowDelay,
+                apiConnections,
+                apiReaders,
+                peers,
+                bytes,
+                snapshotRate,
+                concurrentSnapshots,
+                timeouts);
     }
 
     /** A copy with one timeout for dials, silent push streams and unreachable peers. */
@@ -61,12 +97,26 @@ public record Limits(
 
     /** A copy with these timeouts, and the defaults of all others. */
     public Limits withTimeouts(Map<PeerTimeout, Duration> given) {
-        return new Limits(heap, access, slowDelay, apiConnections, apiReaders, peers, snapshotBytes, Map.copyOf(given));
+        return new Limits(
+                heap,
+                access,
+                slowDelay,
+                apiConnections,
+                apiReaders,
+                peers,
+                snapshotBytes,
+                snapshotRate,
+                concurrentSnapshots,
+                Map.copyOf(given));
     }
 
     /** Sets those of the limits that a transport enforces. */
     public TransportConfig.Builder applyTo(TransportConfig.Builder config) {
         PeerTimeout.apply(timeouts, config);
-        return config.limits(heap).access(access).slowDelay(slowDelay);
+        return config.limits(heap)
+                .access(access)
+                .slowDelay(slowDelay)
+                .snapshotRate(snapshotRate)
+                .concurrentSnapshots(concurrentSnapshots);
     }
 }

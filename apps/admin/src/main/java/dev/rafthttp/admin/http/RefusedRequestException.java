@@ -21,6 +21,11 @@ public final class RefusedRequestException extends IllegalArgumentException {
         return new RefusedRequestException(HttpStatus.UNSUPPORTED_MEDIA_TYPE_415, message);
     }
 
+    /** The request needs an option that was not given. */
+    public static RefusedRequestException forbidden(String message) {
+        return new RefusedRequestException(HttpStatus.FORBIDDEN_403, message);
+    }
+
     /** The request contradicts the present state. */
     public static RefusedRequestException conflict(String message) {
         return new RefusedRequestException(HttpStatus.CONFLICT_409, message);

@@ -29,6 +29,7 @@ public record PeerDocument(
         Map<Lane, LaneStatus> lanes,
         Follower follower,
         Optional<LinkStatus> link,
+        List<SnapshotDocument> snapshots,
         Optional<String> name) {
 
     /** etcd's follower statistics, but in nanoseconds, as all durations in this document. */
@@ -66,6 +67,7 @@ public record PeerDocument(
                 peer.lanes(),
                 Follower.of(peer.follower()),
                 peer.link(),
+                peer.snapshots().stream().map(SnapshotDocument::of).toList(),
                 name);
     }
 }

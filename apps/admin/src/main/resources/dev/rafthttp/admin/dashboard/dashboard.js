@@ -6,7 +6,7 @@ import { children, element, mark, shape, write } from "./dom.js";
 import { History, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
 import { tap } from "./tap.js";
-import { ago, bytes, count, duration, list, rate, reasons, sentence, time } from "./words.js";
+import { ago, bytes, count, duration, hasEnded, list, progress, rate, reasons, sentence, time } from "./words.js";
 
 const STATUS_MILLIS = 1000;
 const MOST_EVENTS = 200;
@@ -251,22 +251,38 @@ function showLink() {
   }
 }
 
+/** The snapshots under way, from the status, and then those of which only events tell. */
+function snapshotRows() {
+  const underWay = cluster.links.flatMap((link) =>
+    link.snapshots.map((each, i) => {
+      const [here, peer] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
+      const isSent = each.direction === "to";
+      const ends = isSent ? `${here} → ${peer}` : `${peer} → ${here}`;
+      const id = `${link.to}-${each.term}-${each.index}`;
+      return { ...each, id: isSent && id, key: `${link.key} ${i}`, way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends };
+    }),
+  );
+  const others = [...snapshots.values()].reverse().filter(({ id }) => !underWay.some((each) => each.id === id));
+  return [...underWay, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
+}
+
 function showSnapshots() {
-  $("snapshots").hidden = snapshots.size === 0;
-  const make = () => element("li", {}, element("span"), element("progress"), element("b"));
-  children($("snapshots").querySelector("ul"), [...snapshots.values()].reverse(), (each) => each.id, make, (row, each) => {
-    const [name, bar, words] = row.children;
-    write(name, `To ${cluster.nameOf(each.peer)}`);
-    mark(bar, "aria-label", `Snapshot to ${cluster.nameOf(each.peer)}`);
+  const rows = snapshotRows();
+  $("snapshots").hidden = rows.length === 0;
+  const make = () => element("li", {}, element("span"), element("progress"), element("b"), element("small"));
+  children($("snapshots").querySelector("ul"), rows, (each) => each.key, make, (row, each) => {
+    const [name, bar, words, retries] = row.children;
+    write(name, each.way);
+    mark(bar, "aria-label", `Snapshot: ${each.way}`);
     if (each.state === "finished") {
       bar.max = bar.value = 1;
     } else if (each.totalBytes) {
       bar.max = each.totalBytes;
       bar.value = each.bytes;
     }
-    mark(row, "data-state", each.state === "failed" ? "bad" : each.state === "finished" ? "good" : "");
-    const of = each.totalBytes && each.state === "sending" ? ` of ${bytes(each.totalBytes)}` : "";
-    write(words, `${bytes(each.bytes)}${of}, ${each.state}${each.error ? `: ${each.error}` : ""}`);
+    mark(row, "data-state", { failed: "bad", finished: "good", resuming: "warn" }[each.state] ?? "");
+    write(words, progress(each));
+    write(retries, each.lastError ? `Retries: ${reasons(each.retries)}. The last: ${cluster.withNames(each.lastError)}` : "");
   });
 }
 
@@ -324,13 +340,13 @@ async function refresh() {
 
 function take(kind, data, id) {
   seen = id;
-  if (kind === "run") {
+  if (kind === "run" || kind === "snapshot-receiving" || kind === "snapshot-transfer") {
     return;
   }
   if (kind === "snapshot-progress") {
     snapshots.delete(data.id);
     snapshots.set(data.id, data);
-    if (data.state === "sending") {
+    if (!hasEnded(data)) {
       return;
     }
   }

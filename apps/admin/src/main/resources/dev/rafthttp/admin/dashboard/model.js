@@ -36,6 +36,7 @@ function link(from, peer, traffic) {
     activeSince: peer.activeSince ? new Date(peer.activeSince) : null,
     isSlow: peer.link?.slow ?? false,
     lanes: peer.lanes,
+    snapshots: peer.snapshots,
     detached: STREAMS.filter((lane) => !peer.lanes[lane].attached),
     received: peer.received,
     sent: traffic ? sum(Object.values(traffic.types).map((type) => type.out)) : sum(lanes.map((lane) => lane.sent)),

@@ -21,7 +21,10 @@ export function duration(nanos) {
 
 /** How long ago something was. */
 export function ago(date) {
-  const seconds = Math.max(0, Math.round((Date.now() - date.getTime()) / 1000));
+  return roughly(Math.max(0, Math.round((Date.now() - date.getTime()) / 1000)));
+}
+
+function roughly(seconds) {
   if (seconds < 120) {
     return `${seconds} s`;
   }
@@ -50,6 +53,25 @@ export function reasons(counts) {
     .sort((a, b) => b[1] - a[1])
     .map(([reason, each]) => `${reason} ${count(each)}`)
     .join(", ");
+}
+
+export function hasEnded(snapshot) {
+  return snapshot.state === "finished" || snapshot.state === "failed";
+}
+
+/** How far a snapshot is, and when it ends. */
+export function progress(snapshot) {
+  const { state, totalBytes, remainingSeconds, error } = snapshot;
+  const parts = [bytes(snapshot.bytes) + (totalBytes && !hasEnded(snapshot) ? ` of ${bytes(totalBytes)}` : "")];
+  if (state !== "transferring") {
+    parts.push(error ? `${state}: ${error}` : state);
+  } else {
+    parts.push(`${bytes(snapshot.bytesPerSecond)}/s`);
+    if (remainingSeconds !== undefined) {
+      parts.push(`ends in ${roughly(Math.ceil(remainingSeconds))}`);
+    }
+  }
+  return parts.join(", ");
 }
 
 /** A sidecar names the peer, and a relay names both ends. */
@@ -86,6 +108,10 @@ const SENTENCES = {
   "member-added": (e) => ["", `${e.name} was added`],
   "member-updated": (e) => ["", `${e.name} was changed`],
   "lane-attached": (e, name) => ["good", `${e.lane} from ${name(e.from)} to ${name(e.to)} is attached`],
+  "snapshot-ended": (e, name) => [
+    e.succeeded ? "good" : "bad",
+    `A snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "has arrived" : "has failed"} after ${bytes(e.bytes)}`,
+  ],
   "lane-detached": (e, name) => ["warn", `${e.lane} from ${name(e.from)} to ${name(e.to)} is detached${e.reason ? `: ${e.reason}` : ""}`],
   "dial-failed": (e, name) => ["bad", `${name(e.member)} cannot be reached (${count(e.total)} times): ${e.reason}`],
   "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}: ${e.reason}`],

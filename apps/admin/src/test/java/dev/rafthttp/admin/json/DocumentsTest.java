@@ -12,11 +12,15 @@ import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotProgress.State;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class DocumentsTest {
@@ -70,7 +74,19 @@ class DocumentsTest {
                 new FollowerStatus(1, 2.5, 0.5, 1, 4, 5, 6),
                 Optional.of(new LinkStatus(true, 1.25, 60, 10, 2)),
                 Optional.empty(),
-                List.of());
+                List.of(
+                        new SnapshotProgress(
+                                true,
+                                2,
+                                -1,
+                                State.TRANSFERRING,
+                                100,
+                                OptionalLong.of(400),
+                                200,
+                                Map.of(RetryReason.UPLOAD_LOST, 3),
+                                Optional.of("restarted")),
+                        new SnapshotProgress(
+                                false, 1, 7, State.RESUMING, 0, OptionalLong.empty(), 0, Map.of(), Optional.empty())));
 
         assertThat(line(PeerDocument.of(peer, Optional.of("bert"))))
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","
@@ -85,6 +101,11 @@ class DocumentsTest {
                         + "\"standardDeviationNanos\":0.5,\"minimumNanos\":1,\"maximumNanos\":4},"
                         + "\"counts\":{\"success\":5,\"fail\":6}},"
                         + "\"link\":{\"slow\":true,\"score\":1.25,\"delayNanos\":60,\"usualNanos\":10,\"lostStreams\":2},"
+                        + "\"snapshots\":[{\"direction\":\"to\",\"term\":\"2\",\"index\":\"18446744073709551615\","
+                        + "\"state\":\"transferring\",\"bytes\":100,\"totalBytes\":400,\"bytesPerSecond\":200,"
+                        + "\"remainingSeconds\":1.5,\"retries\":{\"upload_lost\":3},\"lastError\":\"restarted\"},"
+                        + "{\"direction\":\"from\",\"term\":\"1\",\"index\":\"7\",\"state\":\"resuming\",\"bytes\":0,"
+                        + "\"bytesPerSecond\":0,\"retries\":{}}],"
                         + "\"name\":\"bert\"}");
     }
 

@@ -4,10 +4,13 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.metrics.export.PeerCounts.LaneCounts;
 import dev.rafthttp.metrics.export.PeerCounts.Snapshots;
 import dev.rafthttp.metrics.export.TransportCounts.Counted;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import io.prometheus.metrics.model.registry.MetricType;
 import java.util.List;
 import java.util.Objects;
@@ -41,9 +44,11 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
     private static final List<String> PEER = List.of("local", "peer");
     private static final List<String> LANE = List.of("local", "peer", "lane");
     private static final List<String> TYPE = List.of("local", "peer", "lane", "type");
+    private static final List<String> DIRECTION = List.of("local", "peer", "direction");
+    private static final List<String> RETRY = List.of("local", "peer", "direction", "reason");
     private static final List<String> DROP = List.of("local", "peer", "direction", "lane", "type", "reason");
 
-    static final List<Metric> ALL = Stream.of(ofEtcd(), ofMessages(), ofLanes(), ofPeers())
+    static final List<Metric> ALL = Stream.of(ofEtcd(), ofMessages(), ofLanes(), ofPeers(), ofTransfers())
             .flatMap(List::stream)
             .toList();
 
@@ -400,6 +405,79 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                                         (double) probe.clockDifferenceNanos() / TimeUnit.SECONDS.toNanos(1),
                                         transport.local(),
                                         peer.counts().id()))));
+    }
+
+    private static List<Metric> ofTransfers() {
+        return List.of(
+                underWay(
+                        "rafthttp_snapshot_transferred_bytes",
+                        "Bytes that the receiver has of the snapshots under way to or from the peer (`direction`)",
+                        all -> all.mapToLong(SnapshotProgress::bytes).sum()),
+                underWay(
+                        "rafthttp_snapshot_size_bytes",
+                        "The size of these snapshots, as far as it is known",
+                        all -> all.mapToLong(each -> each.totalBytes().orElse(0))
+                                .sum()),
+                underWay(
+                        "rafthttp_snapshot_bytes_per_second",
+                        "The rate of these snapshots in the last two to four seconds",
+                        all -> all.mapToLong(SnapshotProgress::bytesPerSecond).sum()),
+                underWay(
+                        "rafthttp_snapshot_remaining_seconds",
+                        "The estimated time until the last of these snapshots ends; 0 if there is no estimate",
+                        all -> all.flatMap(each -> each.remaining().stream())
+                                .mapToDouble(remaining -> remaining.toMillis() / 1e3)
+                                .max()
+                                .orElse(0)),
+                of(
+                        MetricType.GAUGE,
+                        "rafthttp_queued_snapshots",
+                        PEER,
+                        "Snapshots to the peer that wait until fewer are being sent",
+                        (transport, peer, samples) -> samples.add(
+                                peer.status().snapshots().stream()
+                                        .filter(each -> each.state() == SnapshotProgress.State.QUEUED)
+                                        .count(),
+                                transport.local(),
+                                peer.counts().id())),
+                of(
+                        MetricType.COUNTER,
+                        "rafthttp_snapshot_retries_total",
+                        RETRY,
+                        "How often a snapshot to or from the peer was interrupted, and went on",
+                        Metric::retries));
+    }
+
+    /** Has its series also while no snapshot is under way, because Micrometer must know them in advance. */
+    private static Metric underWay(String name, String help, ToDoubleFunction<Stream<SnapshotProgress>> value) {
+        return of(MetricType.GAUGE, name, DIRECTION, help, (transport, peer, samples) -> {
+            for (Direction direction : Direction.values()) {
+                Stream<SnapshotProgress> snapshots = peer.status().snapshots().stream()
+                        .filter(each -> each.outbound() == (direction == Direction.OUTBOUND));
+                samples.add(
+                        value.applyAsDouble(snapshots),
+                        transport.local(),
+                        peer.counts().id(),
+                        label(direction));
+            }
+        });
+    }
+
+    private static void retries(Counted transport, Counted.Peer peer, Samples samples) {
+        for (Direction direction : Direction.values()) {
+            for (RetryReason reason : RetryReason.values()) {
+                samples.add(
+                        peer.counts().snapshots(direction).retries(reason),
+                        transport.local(),
+                        peer.counts().id(),
+                        label(direction),
+                        reason.label());
+            }
+        }
+    }
+
+    private static String label(Direction direction) {
+        return direction == Direction.OUTBOUND ? "to" : "from";
     }
 
     @Override

@@ -4,12 +4,14 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -47,6 +49,11 @@ final class PeerCounts implements PeerListener {
         final AtomicLong bytes = new AtomicLong();
         final LongAdder failed = new LongAdder();
         final Durations durations = Durations.ofSnapshots();
+        private final AtomicLongArray retries = new AtomicLongArray(RetryReason.values().length);
+
+        long retries(RetryReason reason) {
+            return retries.get(reason.ordinal());
+        }
 
         private void ended(long more) {
             inFlight.decrementAndGet();
@@ -61,6 +68,10 @@ final class PeerCounts implements PeerListener {
 
     MemberId id() {
         return id;
+    }
+
+    Snapshots snapshots(Direction direction) {
+        return direction == Direction.OUTBOUND ? snapshotsSent : snapshotsReceived;
     }
 
     LaneCounts lane(Lane lane) {
@@ -181,6 +192,11 @@ final class PeerCounts implements PeerListener {
     public void snapshotReceiveFailed(long bytes) {
         snapshotsReceived.ended(bytes);
         snapshotsReceived.failed.increment();
+    }
+
+    @Override
+    public void snapshotRetried(Direction direction, RetryReason reason) {
+        snapshots(direction).retries.incrementAndGet(reason.ordinal());
     }
 
     @Override

@@ -7,7 +7,11 @@ import static org.assertj.core.api.Assertions.within;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -20,6 +24,9 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.UnknownSnapshot;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -159,6 +166,47 @@ class PrometheusMetricsTest {
         assertThat(value("etcd_network_snapshot_send_inflights_total", "To", "b"))
                 .isEqualTo(1);
         assertThat(value("etcd_network_peer_sent_bytes", "To", "b")).isEqualTo(1_500);
+    }
+
+    private static SnapshotProgress snapshot(boolean outbound, State state, long bytes, long rate) {
+        return new SnapshotProgress(
+                outbound, 1, 1, state, bytes, OptionalLong.of(1_000), rate, Map.of(), Optional.empty());
+    }
+
+    @Test
+    void shouldTellProgressAndRetriesByDirectionWhenSnapshotsAreUnderWay() {
+        PeerListener b = Statuses.start(
+                ofA,
+                B,
+                snapshot(true, State.TRANSFERRING, 400, 100),
+                snapshot(true, State.QUEUED, 0, 0),
+                snapshot(false, State.RESUMING, 7, 0));
+        b.snapshotRetried(Direction.OUTBOUND, RetryReason.DAMAGED);
+        String[] to = {"local", "a", "peer", "b", "direction", "to"};
+        String[] from = {"local", "a", "peer", "b", "direction", "from"};
+
+        assertThat(value("rafthttp_snapshot_transferred_bytes", to)).isEqualTo(400);
+        assertThat(value("rafthttp_snapshot_transferred_bytes", from)).isEqualTo(7);
+        assertThat(value("rafthttp_snapshot_size_bytes", to)).isEqualTo(2_000);
+        assertThat(value("rafthttp_snapshot_bytes_per_second", to)).isEqualTo(100);
+        assertThat(value("rafthttp_snapshot_remaining_seconds", to)).isEqualTo(6);
+        assertThat(value("rafthttp_snapshot_remaining_seconds", from)).isZero();
+        assertThat(value("rafthttp_queued_snapshots", "local", "a", "peer", "b"))
+                .isEqualTo(1);
+        assertThat(value(
+                        "rafthttp_snapshot_retries", "local", "a", "peer", "b", "direction", "to", "reason", "damaged"))
+                .isEqualTo(1);
+        assertThat(value(
+                        "rafthttp_snapshot_retries",
+                        "local",
+                        "a",
+                        "peer",
+                        "b",
+                        "direction",
+                        "from",
+                        "reason",
+                        "damaged"))
+                .isZero();
     }
 
     /** Of the pipeline, whose messages are sent by many threads. The lanes of streams have one writer at a time. */

@@ -8,6 +8,7 @@ import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.time.Instant;
@@ -20,7 +21,7 @@ final class Statuses {
     private Statuses() {}
 
     /** Adds an active peer, of which three messages wait in each lane. */
-    static PeerListener start(TransportListener transport, MemberId id) {
+    static PeerListener start(TransportListener transport, MemberId id, SnapshotProgress... snapshots) {
         LaneStatus lane = new LaneStatus(true, false, 3, 300, 2, 10, 8, 0, Map.of(), 0, 0, Optional.empty());
         PeerStatus status = new PeerStatus(
                 id,
@@ -35,7 +36,7 @@ final class Statuses {
                 new FollowerStatus(0, 0, 0, 0, 0, 0, 0),
                 Optional.of(new LinkStatus(true, 1.2, 61_000_000, 1_000_000, 0)),
                 Optional.of(new ProbeStatus(true, 1_000, -2_000_000)),
-                List.of());
+                List.of(snapshots));
         PeerListener peer = transport.forPeer(id);
         peer.started(() -> status);
         return peer;

@@ -1,0 +1,63 @@
+package dev.rafthttp.admin.http;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.internal.config.TransportConfig;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/** {@code GET} and {@code PUT /v1/snapshot-rate}: the limit for snapshots that are sent, until the next start. Any thread. */
+public final class SnapshotRateApi {
+    /** The path in the API. */
+    public static final String PATH = "/v1/snapshot-rate";
+
+    /** Every JSON parser keeps numbers up to this exactly. */
+    private static final long MAX_RATE = 1_000_000_000_000_000L;
+
+    private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + TransportConfig.MIN_SNAPSHOT_RATE
+            + " to " + MAX_RATE + ", or 0 for no limit";
+
+    private final LongSupplier rate;
+    private final LongConsumer setter;
+
+    private record Rate(long bytesPerSecond) {}
+
+    /** @param setter gets only valid rates */
+    public SnapshotRateApi(LongSupplier rate, LongConsumer setter) {
+        this.rate = rate;
+        this.setter = setter;
+    }
+
+    /** Answers a request. */
+    public void handle(Request request, Response response, Callback callback) {
+        if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
+            return;
+        }
+        Runnable respond = () -> Json.respond(response, callback, HttpStatus.OK_200, new Rate(rate.getAsLong()));
+        if (HttpMethod.PUT.is(request.getMethod())) {
+            JsonBody.read(request, response, callback, FORM, body -> {
+                setter.accept(parse(body));
+                respond.run();
+            });
+        } else {
+            respond.run();
+        }
+    }
+
+    private static long parse(JsonObject body) {
+        JsonElement value = body.get("bytesPerSecond");
+        if (body.size() != 1
+                || value == null
+                || !value.toString().matches("\\d{1,18}")
+                || value.getAsLong() > MAX_RATE
+                || TransportConfig.errorInSnapshotRate(value.getAsLong()).isPresent()) {
+            throw new IllegalArgumentException("expected " + FORM + ", not " + body);
+        }
+        return value.getAsLong();
+    }
+}

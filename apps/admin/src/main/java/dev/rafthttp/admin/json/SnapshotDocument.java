@@ -1,0 +1,42 @@
+package dev.rafthttp.admin.json;
+
+import dev.rafthttp.SnapshotProgress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A snapshot that is being sent or received, as {@link SnapshotProgress} describes it.
+ *
+ * @param direction {@code to} or {@code from} the peer
+ * @param term decimal, because JSON numbers do not hold 64 bits; so is the index
+ * @param remainingSeconds the estimated end, from now on. Not a time of day, because the reader's clock may differ
+ */
+public record SnapshotDocument(
+        String direction,
+        String term,
+        String index,
+        String state,
+        long bytes,
+        Optional<Long> totalBytes,
+        long bytesPerSecond,
+        Optional<Double> remainingSeconds,
+        Map<String, Integer> retries,
+        Optional<String> lastError) {
+
+    public static SnapshotDocument of(SnapshotProgress progress) {
+        Map<String, Integer> retries = new LinkedHashMap<>();
+        progress.retries().forEach((reason, count) -> retries.put(reason.label(), count));
+        return new SnapshotDocument(
+                progress.outbound() ? "to" : "from",
+                Long.toUnsignedString(progress.term()),
+                Long.toUnsignedString(progress.index()),
+                progress.state().label(),
+                progress.bytes(),
+                progress.totalBytes().stream().boxed().findAny(),
+                progress.bytesPerSecond(),
+                progress.remaining().map(remaining -> remaining.toMillis() / 1e3),
+                retries,
+                progress.lastError());
+    }
+}
