@@ -112,7 +112,7 @@ paths:
       description: |
         The first event is `run`, with an ID of this run of the sidecar. `unreachable` and `snapshot-status` are for Raft's
         ReportUnreachable and ReportSnapshot. The other events are `peer-active`, `peer-inactive`, `peer-slow`,
-        `peer-recovered`, `member-removed`, `message-dropped`, `snapshot-progress`, `safety-violation`, and `missed`, with the number of events
+        `peer-recovered`, `member-removed`, `message-dropped`, `snapshot-progress`, `snapshot-receiving`, `safety-violation`, and `missed`, with the number of events
         that are no longer kept.
       parameters:
         - $ref: "#/components/parameters/LastEventId"
@@ -338,8 +338,18 @@ paths:
       operationId: sendSnapshot
       summary: Send a snapshot with its data to a peer.
       description: |
-        The body is one frame with a message of type MsgSnap, and then the snapshot data, up to the end. It is read as fast as the peer
-        takes it. The ID is `PEER-TERM-INDEX`. `snapshot-progress` events report the progress, once per second, and the end.
+        The body is one frame with a message of type MsgSnap, and then the snapshot data, up to the end. The sidecar spools it
+        if it fits, and otherwise reads it as fast as the peer takes it. The ID is `PEER-TERM-INDEX`. `snapshot-progress` events
+        report the progress, once per second, and the end.
+      parameters:
+        - name: file
+          in: query
+          description: |
+            The snapshot data is this regular file in `--snapshot-source-dir`, and the body is only the frame. Without that option
+            the response is 403.
+          schema:
+            type: string
+            pattern: "^[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}$"
       requestBody:
         required: true
         content:
@@ -506,6 +516,55 @@ paths:
           $ref: "#/components/responses/Error"
         "405":
           $ref: "#/components/responses/NotAllowed"
+  /v1/snapshot-rate:
+    get:
+      operationId: snapshotRate
+      summary: The limit for all snapshots that are sent.
+      responses:
+        "200":
+          $ref: "#/components/responses/SnapshotRate"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "405":
+          $ref: "#/components/responses/NotAllowed"
+    head:
+      operationId: headSnapshotRate
+      summary: The response of GET, without the body.
+      responses:
+        "200":
+          $ref: "#/components/responses/NoBody"
+        "401":
+          $ref: "#/components/responses/NoBody"
+        "403":
+          $ref: "#/components/responses/NoBody"
+        "405":
+          $ref: "#/components/responses/NoBody"
+    put:
+      operationId: setSnapshotRate
+      summary: Change the limit, also for snapshots under way, until the next start.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SnapshotRate"
+      responses:
+        "200":
+          $ref: "#/components/responses/SnapshotRate"
+        "400":
+          $ref: "#/components/responses/Error"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "405":
+          $ref: "#/components/responses/NotAllowed"
+        "413":
+          $ref: "#/components/responses/Error"
+        "415":
+          $ref: "#/components/responses/Error"
   /v1/tap:
     parameters:
       - name: from
@@ -1036,6 +1095,12 @@ components:
                 type: array
                 items:
                   $ref: "#/components/schemas/Id"
+    SnapshotRate:
+      description: The present limit.
+      content:
+        application/json:
+          schema:
+            $ref: "#/components/schemas/SnapshotRate"
     SnapshotData:
       description: The snapshot data.
       content:
@@ -1251,6 +1316,20 @@ components:
       properties:
         error:
           type: string
+    SnapshotRate:
+      type: object
+      required: [bytesPerSecond]
+      additionalProperties: false
+      properties:
+        bytesPerSecond:
+          description: 0 for no limit.
+          anyOf:
+            - type: integer
+              minimum: 0
+              maximum: 0
+            - type: integer
+              minimum: 32768
+              maximum: 1000000000000000
     SnapshotId:
       type: object
       required: [id]
@@ -1590,7 +1669,7 @@ components:
               $ref: "#/components/schemas/Time"
         - title: snapshot-progress
           type: object
-          required: [id, peer, state, bytes, time]
+          required: [id, peer, state, bytes, retries, time]
           additionalProperties: false
           properties:
             id:
@@ -1600,15 +1679,62 @@ components:
             state:
               enum: [sending, finished, failed]
             bytes:
-              description: How much of the snapshot data has been sent.
+              description: How much of the snapshot data the peer has stored.
               allOf:
                 - $ref: "#/components/schemas/Count"
             totalBytes:
-              description: The length of the snapshot data, if the node's request told the length of its body.
+              description: The length of the snapshot data, once it is known.
               allOf:
                 - $ref: "#/components/schemas/Count"
+            phase:
+              enum: [queued, resuming, transferring, completing]
+            bytesPerSecond:
+              $ref: "#/components/schemas/Count"
+            remainingSeconds:
+              description: The estimated end, from the time of the event on.
+              type: number
+              minimum: 0
+            retries:
+              description: By reason, as in the status.
+              type: object
+              additionalProperties:
+                $ref: "#/components/schemas/Count"
+            lastError:
+              description: The cause of the last retry.
+              type: string
             error:
               description: The reason of the failure.
+              type: string
+            time:
+              $ref: "#/components/schemas/Time"
+        - title: snapshot-receiving
+          type: object
+          required: [id, peer, phase, bytes, bytesPerSecond, retries, time]
+          additionalProperties: false
+          properties:
+            id:
+              type: string
+            peer:
+              $ref: "#/components/schemas/Id"
+            bytes:
+              $ref: "#/components/schemas/Count"
+            totalBytes:
+              $ref: "#/components/schemas/Count"
+            phase:
+              enum: [queued, resuming, transferring, completing]
+            bytesPerSecond:
+              $ref: "#/components/schemas/Count"
+            remainingSeconds:
+              description: The estimated end, from the time of the event on.
+              type: number
+              minimum: 0
+            retries:
+              description: By reason, as in the status.
+              type: object
+              additionalProperties:
+                $ref: "#/components/schemas/Count"
+            lastError:
+              description: The cause of the last retry.
               type: string
             time:
               $ref: "#/components/schemas/Time"
@@ -1790,7 +1916,7 @@ components:
           type: string
     PeerStatus:
       type: object
-      required: [id, urls, dialect, received, impersonated, lanes, follower]
+      required: [id, urls, dialect, received, impersonated, lanes, follower, snapshots]
       additionalProperties: false
       properties:
         id:
@@ -1855,6 +1981,54 @@ components:
               description: The number of streams that were lost with messages in doubt within the last 30 s, at most 3.
               allOf:
                 - $ref: "#/components/schemas/Count"
+        snapshots:
+          description: The snapshots with data that are being sent to the peer or received from it, the oldest first.
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotProgress"
+    SnapshotProgress:
+      type: object
+      required: [direction, term, index, state, bytes, bytesPerSecond, retries]
+      additionalProperties: false
+      properties:
+        direction:
+          description: To or from the peer.
+          enum: [to, from]
+        term:
+          $ref: "#/components/schemas/Decimal"
+        index:
+          $ref: "#/components/schemas/Decimal"
+        state:
+          description: |
+            `queued`: it waits until fewer snapshots are being sent. `resuming`: the two ends find out which bytes the
+            receiver has. `completing`: the receiver syncs the bytes, and gives the message to Raft.
+          enum: [queued, resuming, transferring, completing]
+        bytes:
+          description: How many bytes the receiver has stored, also from earlier tries. Towards etcd, how many were written.
+          allOf:
+            - $ref: "#/components/schemas/Count"
+        totalBytes:
+          description: The size of the snapshot data and the message. Absent while it is unknown.
+          allOf:
+            - $ref: "#/components/schemas/Count"
+        bytesPerSecond:
+          description: The rate of the last two to four seconds.
+          allOf:
+            - $ref: "#/components/schemas/Count"
+        remainingSeconds:
+          description: The estimated end, from now on. Absent if the size is unknown, or nothing moves.
+          type: number
+          minimum: 0
+        retries:
+          description: |
+            How often the transfer was interrupted and went on, by reason: `connection`, `timeout`, `damaged`, `busy`,
+            `upload_lost`, `data_changed` or `part_too_large`.
+          type: object
+          additionalProperties:
+            $ref: "#/components/schemas/Count"
+        lastError:
+          description: The cause of the last retry.
+          type: string
     SlowScore:
       description: A peer is slow from 1 on, and well again below 0.5.
       type: number

@@ -36,6 +36,9 @@ type Config struct {
 	// sidecar is that of another member (WrongSidecarError). Nothing is sent or received any more. It runs on a goroutine of
 	// the client, and may call Close. Nil: the log has an error.
 	Stop func(error)
+	// SnapshotProgress is called about once per second for each snapshot with data that is sent or received. It must not block.
+	// It may be nil.
+	SnapshotProgress func(SnapshotProgress)
 	// Log is where outages and their ends are told, once each. Nil: slog.Default().
 	Log *slog.Logger
 }

@@ -93,6 +93,15 @@ func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 			expect(t, p.snapshots, "database")
 			p.events <- finish
 		}, true},
+		"from a file, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
+			if err := c.SendSnapshotFile(context.Background(), letter{'s', 3, "snapshot"}, "a&b.db"); err != nil {
+				t.Fatal(err)
+			}
+			expect(t, p.snapshots, "3 snapshot")
+			expect(t, p.snapshots, "")
+			expect(t, p.snapshots, "file a&b.db")
+			p.events <- finish
+		}, true},
 		"with data, and the sidecar is busy": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			p.snapshotStatus = 503
 			post(t, c, 503)
@@ -117,6 +126,23 @@ func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 			raft.expect(t, "snapshot to 5 received: true")
 		})
 	}
+}
+
+func TestTheRateOfSnapshotsIsSetAndTheirProgressIsTold(t *testing.T) {
+	sidecar := newFakeSidecar(t)
+	told := make(chan string, 2)
+	client, _ := start(t, sidecar, func(config *Config) {
+		config.SnapshotProgress = func(progress SnapshotProgress) { told <- fmt.Sprint(progress) }
+	})
+	if err := client.SetSnapshotRate(context.Background(), 65536); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, sidecar.snapshots, `{"bytesPerSecond":65536}`)
+	sidecar.events <- "event: snapshot-receiving\ndata: " + `{"id":"b-7-9","peer":"b","phase":"resuming","bytes":5,"totalBytes":20,` +
+		`"bytesPerSecond":10,"remainingSeconds":1.5,"retries":{"damaged":2},"lastError":"a bit"}` + "\n\n"
+	sidecar.events <- "event: snapshot-progress\ndata: " + `{"id":"b-7-9","peer":"b","state":"failed","bytes":5,"error":"full"}` + "\n\n"
+	expect(t, told, "{false 11 b-7-9 resuming 5 20 10 1.5s map[damaged:2] a bit}")
+	expect(t, told, "{true 11 b-7-9 failed 5 0 0 0s map[] full}")
 }
 
 func TestPeersAreSetAgainWhenTheSidecarWasStartedAgain(t *testing.T) {

@@ -67,7 +67,11 @@ func (c *Client[M]) listen(ctx context.Context, connected func()) error {
 			id = value
 		case "data":
 			var data event
-			if err := json.Unmarshal([]byte(value), &data); err != nil {
+			err := json.Unmarshal([]byte(value), &data)
+			if err == nil && c.config.SnapshotProgress != nil && (name == "snapshot-progress" || name == "snapshot-receiving") {
+				err = c.tellProgress(name == "snapshot-progress", []byte(value))
+			}
+			if err != nil {
 				return fmt.Errorf("the sidecar sent an event %s with %q: %w", name, value, err)
 			}
 			c.happened(name, data)

@@ -132,7 +132,14 @@ func newFakeSidecar(t *testing.T) *fakeSidecar {
 	})
 	mux.HandleFunc("POST /v1/snapshots", func(w http.ResponseWriter, r *http.Request) {
 		p.read(r.Body, p.snapshots)
+		if name := r.URL.Query().Get("file"); name != "" {
+			p.snapshots <- "file " + name
+		}
 		w.WriteHeader(p.snapshotStatus)
+	})
+	mux.HandleFunc("PUT /v1/snapshot-rate", func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		p.snapshots <- string(body)
 	})
 	p.Server = httptest.NewUnstartedServer(mux)
 	p.Config.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::inbox::SnapshotMode;
 use crate::links::{LONGEST_PAUSE, Link, Links};
-use crate::{Error, Stop};
+use crate::{Error, SnapshotProgress, Stop};
 
 /// What is remembered from one request of events to the next.
 #[derive(Default)]
@@ -54,6 +54,11 @@ impl Links {
                 let is_received = data["status"] == "finish";
                 let status = if is_received { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
                 self.inbox.snapshot_ended(id(data, "peer")?, status);
+            }
+            "snapshot-progress" | "snapshot-receiving" => {
+                if let Some(listener) = &self.config.snapshot_progress {
+                    drop(listener.try_send(SnapshotProgress::of(name == "snapshot-progress", id(data, "peer")?, data)));
+                }
             }
             // The end of a snapshot may be among the events that are no longer kept.
             "missed" => self.inbox.snapshots_lost(&[SnapshotMode::AsMessage, SnapshotMode::WithData]),

@@ -139,6 +139,15 @@ impl Script {
                     self.tell(format!("message {message}"));
                 }
             }
+            "PUT /v1/snapshot-rate" => {
+                self.tell(format!("rate {}", String::from_utf8(body.rest(&mut request)).unwrap()));
+                respond(&mut request, "200 OK", b"");
+            }
+            "POST /v1/snapshots?file=a%26b" => {
+                let message = body.message(&mut request).unwrap();
+                self.tell(format!("file {message} and {} bytes", body.rest(&mut request).len()));
+                respond(&mut request, *self.snapshot.lock().unwrap(), b"");
+            }
             "POST /v1/snapshots" => {
                 let message = body.message(&mut request).unwrap();
                 let data = String::from_utf8(body.rest(&mut request)).unwrap();

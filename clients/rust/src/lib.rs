@@ -50,6 +50,7 @@ mod tests;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::mpsc::SyncSender;
 use std::{io, thread};
 
 use raft::eraftpb::Message;
@@ -58,6 +59,7 @@ use slog::{Logger, debug};
 use tokio::runtime::{Builder, Handle};
 
 use crate::links::Links;
+pub use crate::snapshot::SnapshotProgress;
 
 /// Says which sidecar to use.
 #[derive(Clone, Debug)]
@@ -73,6 +75,8 @@ pub struct Config {
     /// The CA that has issued the sidecar's certificate, PEM. A URL that begins with https needs it. The file is read for each
     /// connection.
     pub ca_file: Option<PathBuf>,
+    /// Gets the progress of each snapshot with data that is sent or received, about once per second, unless the channel is full.
+    pub snapshot_progress: Option<SyncSender<SnapshotProgress>>,
     /// Where outages and their ends are told, once each.
     pub log: Logger,
 }
@@ -85,6 +89,7 @@ impl Default for Config {
             cluster: 0,
             token_file: None,
             ca_file: None,
+            snapshot_progress: None,
             log: Logger::root(slog::Discard, slog::o!()),
         }
     }

@@ -1,11 +1,13 @@
 //! Snapshot data that is too large for a message.
 
+use std::collections::BTreeMap;
 use std::error::Error as AnyError;
 use std::future::Future;
 use std::io::{self, Read};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes};
 use http_body_util::Empty;
@@ -14,6 +16,7 @@ use hyper::body::{Body, Frame};
 use protobuf::Message as _;
 use raft::SnapshotStatus;
 use raft::eraftpb::Message;
+use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::inbox::SnapshotMode;
@@ -28,23 +31,88 @@ const CHUNKS: usize = 4;
 /// Pieces on their way between two threads. An empty one is the end. Without it, the other side has failed.
 type Chunk = io::Result<Bytes>;
 
+/// How far a snapshot with data has come.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SnapshotProgress {
+    /// Whether this member sends it.
+    pub outbound: bool,
+    /// The other end.
+    pub peer: u64,
+    /// `PEER-TERM-INDEX`.
+    pub id: String,
+    /// `queued`, `resuming`, `transferring` or `completing`; at the end of an outbound one, `finished` or `failed`.
+    pub state: String,
+    /// How many bytes the receiver has.
+    pub bytes: u64,
+    /// The size, if it is known.
+    pub total_bytes: Option<u64>,
+    /// The rate of the last seconds.
+    pub bytes_per_second: u64,
+    /// The estimated time until the end.
+    pub remaining: Option<Duration>,
+    /// How often the transfer was interrupted and went on, by reason.
+    pub retries: BTreeMap<String, u64>,
+    /// Why it has failed, or else the cause of the last retry.
+    pub error: Option<String>,
+}
+
+impl SnapshotProgress {
+    pub(crate) fn of(outbound: bool, peer: u64, data: &Value) -> SnapshotProgress {
+        let text = |name: &str| data[name].as_str().map(String::from);
+        let retries = data["retries"].as_object().into_iter().flatten();
+        SnapshotProgress {
+            outbound,
+            peer,
+            id: text("id").unwrap_or_default(),
+            state: text("phase").or_else(|| text("state")).unwrap_or_default(),
+            bytes: data["bytes"].as_u64().unwrap_or_default(),
+            total_bytes: data["totalBytes"].as_u64(),
+            bytes_per_second: data["bytesPerSecond"].as_u64().unwrap_or_default(),
+            remaining: data["remainingSeconds"].as_f64().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()),
+            retries: retries.map(|(reason, count)| (reason.clone(), count.as_u64().unwrap_or_default())).collect(),
+            error: text("error").or_else(|| text("lastError")),
+        }
+    }
+}
+
 impl Client {
     /// Sends a MsgSnapshot with data that is too large for a message.
     ///
-    /// It returns when the sidecar has read the whole snapshot data, which it does as fast as the peer takes it. Whatever happens, the
+    /// It returns when the sidecar has read the whole snapshot data. Whatever happens, the
     /// node gets exactly one report of how the snapshot has ended. Do not call it on the node's thread, nor on one that runs
     /// asynchronous tasks.
-    pub fn send_snapshot(&self, message: &Message, mut data: impl Read) -> Result<(), Error> {
+    pub fn send_snapshot(&self, message: &Message, data: impl Read) -> Result<(), Error> {
+        self.post_snapshot(SNAPSHOTS.into(), message, data)
+    }
+
+    /// As [`send_snapshot`](Client::send_snapshot), with data that the sidecar reads from a file in its `--snapshot-source-dir`.
+    ///
+    /// The name has no folder. It returns when the sidecar has opened the file, which may then be deleted, but not changed.
+    pub fn send_snapshot_file(&self, message: &Message, name: &str) -> Result<(), Error> {
+        let escape =
+            |byte: u8| if byte.is_ascii_alphanumeric() { char::from(byte).into() } else { format!("%{byte:02X}") };
+        let name: String = name.bytes().map(escape).collect();
+        self.post_snapshot(format!("{SNAPSHOTS}?file={name}"), message, io::empty())
+    }
+
+    /// Limits the bytes per second of all snapshots that the sidecar sends, until it is restarted.
+    ///
+    /// The limit is 32 KiB or more, or 0 for none. Do not call it on a thread that runs asynchronous tasks.
+    pub fn set_snapshot_rate(&self, bytes_per_second: u64) -> Result<(), Error> {
+        let json = json!({ "bytesPerSecond": bytes_per_second }).to_string();
+        wait(self.spawn(|links| async move { links.api.ask(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) }))
+    }
+
+    fn post_snapshot(&self, path: String, message: &Message, mut data: impl Read) -> Result<(), Error> {
         let letter = Letter::to(message);
         if !letter.is_snapshot {
             return Err(io::Error::other("the message is no MsgSnapshot").into());
         }
         self.links.inbox.snapshot_began(letter.to, SnapshotMode::WithData);
         let (chunks, body) = mpsc::channel(CHUNKS);
-        let response =
-            self.spawn(
-                |links| async move { links.api.request(Method::POST, SNAPSHOTS, &[], Posted(body)).await.map(drop) },
-            );
+        let response = self
+            .spawn(|links| async move { links.api.request(Method::POST, &path, &[], Posted(body)).await.map(drop) });
         let written = write(message, &mut data, &chunks);
         drop(chunks);
         let response = wait(response);

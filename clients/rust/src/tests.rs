@@ -1,5 +1,5 @@
 use std::io::{self, Read};
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::mpsc::{Receiver, channel, sync_channel};
 use std::time::{Duration, Instant};
 use std::{env, fs, process, thread};
 
@@ -232,6 +232,33 @@ fn a_snapshot_with_data_ends_once() {
         },
         SnapshotStatus::Failure,
     );
+}
+
+#[test]
+fn a_snapshot_from_a_file_ends_once() {
+    end_snapshot(
+        |fake, tested| {
+            tested.client.send_snapshot_file(&message(MessageType::MsgSnapshot, 3, "snapshot"), "a&b").unwrap();
+            expect(fake, "file 3 snapshot and 0 bytes");
+            fake.events.send(FINISHED.into()).unwrap();
+        },
+        SnapshotStatus::Finish,
+    );
+}
+
+#[test]
+fn the_rate_of_snapshots_is_set_and_their_progress_is_told() {
+    let fake = FakeSidecar::start();
+    let (tell, told) = sync_channel(1);
+    let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
+    let tested = Tested::with(Config { snapshot_progress: Some(tell), ..config });
+    tested.client.set_snapshot_rate(65536).unwrap();
+    expect(&fake, r#"rate {"bytesPerSecond":65536}"#);
+    let data = r#"{"peer":"b","state":"sending","phase":"resuming","remainingSeconds":1.5,"retries":{"damaged":2}}"#;
+    fake.events.send(format!("event: snapshot-progress\ndata: {data}\n\n").into()).unwrap();
+    let progress = told.recv_timeout(PATIENCE).unwrap();
+    assert_eq!((progress.outbound, progress.peer, progress.state.as_str()), (true, 11, "resuming"));
+    assert_eq!((progress.remaining, progress.retries["damaged"]), (Some(Duration::from_millis(1500)), 2));
 }
 
 struct Unreadable;

@@ -8,6 +8,7 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.http.RequestBody;
+import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
@@ -39,6 +40,7 @@ public final class NodeApi extends Handler.Wrapper {
     private final Tap tap;
     private final SafetyWatch safety;
     private final FaultsApi faults;
+    private final SnapshotRateApi snapshotRate;
     private final MetricsApi metrics;
     private final Health health;
     private final Object version;
@@ -57,6 +59,7 @@ public final class NodeApi extends Handler.Wrapper {
             Tap tap,
             SafetyWatch safety,
             FaultsApi faults,
+            SnapshotRateApi snapshotRate,
             MetricsApi metrics,
             Health health,
             Object version) {
@@ -69,6 +72,7 @@ public final class NodeApi extends Handler.Wrapper {
         this.tap = tap;
         this.safety = safety;
         this.faults = faults;
+        this.snapshotRate = snapshotRate;
         this.metrics = metrics;
         this.health = health;
         this.version = version;
@@ -87,6 +91,7 @@ public final class NodeApi extends Handler.Wrapper {
             case EventsApi.PATH -> events.handle(request, response, callback);
             case Tap.PATH -> tap.handle(request, response, callback);
             case FaultsApi.PATH -> faults.handle(request, response, callback);
+            case SnapshotRateApi.PATH -> snapshotRate.handle(request, response, callback);
             case SafetyWatch.PATH -> safety.handle(request, response, callback);
             case "/v1/status" -> Json.get(request, response, callback, status.whole(RefusalLog.counts(request)));
             case MetricsApi.PATH -> metrics.handle(request, response, callback);

@@ -11,6 +11,7 @@ import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
+import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.History;
 import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
@@ -31,7 +32,10 @@ import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.PeersApi;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.sidecar.snapshots.ReceivedSnapshots;
+import dev.rafthttp.sidecar.snapshots.SnapshotEvents;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
+import dev.rafthttp.sidecar.snapshots.SourceFolder;
+import dev.rafthttp.sidecar.snapshots.SpoolFolder;
 import dev.rafthttp.sidecar.status.NodeMetrics;
 import dev.rafthttp.sidecar.status.NodeStatus;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -111,13 +115,13 @@ public final class Sidecar implements Service {
                 tap,
                 errors,
                 options.unknownTypes());
-        snapshotStore = new ReceivedSnapshots(
-                orReleased(() -> new FileSnapshotStore(
-                        folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
-                        options.limits().snapshotBytes())),
-                node);
+        FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
+                folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
+                options.limits().snapshotBytes()));
+        snapshotStore = new ReceivedSnapshots(files, node);
+        SnapshotEvents progress = new SnapshotEvents(told);
         TransportConfig config = orReleased(() -> config(options));
-        transport = orReleased(() -> transport(config, node));
+        transport = orReleased(() -> transport(config, node, files, progress));
         peers = orReleased(() -> new Peers(
                 transport,
                 options.member(),
@@ -137,7 +141,14 @@ public final class Sidecar implements Service {
         link = options.callback()
                 .<NodeLink>map(url -> new CallbackPoster(url, options.token(), options.callbackCa(), inbox))
                 .orElseGet(() -> new Readers(inbox));
-        SnapshotsApi snapshots = new SnapshotsApi(transport, outgoing, told, snapshotStore);
+        SnapshotsApi snapshots = new SnapshotsApi(
+                transport,
+                outgoing,
+                progress,
+                snapshotStore,
+                options.snapshotMaxAge(),
+                new SpoolFolder(files),
+                new SourceFolder(options.snapshotSourceDir()));
         drain = new Drain(transport, inbox, link, snapshots);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
@@ -169,6 +180,7 @@ public final class Sidecar implements Service {
                 tap,
                 safety,
                 new FaultsApi(faults, options.names()::named),
+                new SnapshotRateApi(transport::snapshotRate, transport::setSnapshotRate),
                 metricsApi,
                 health,
                 Json.version(config));
@@ -196,10 +208,12 @@ public final class Sidecar implements Service {
         return config.build();
     }
 
-    private ListeningTransport transport(TransportConfig config, NodeCallback node) {
+    private ListeningTransport transport(
+            TransportConfig config, NodeCallback node, FileSnapshotStore files, SnapshotEvents progress) {
         ListeningTransport.Builder builder = ListeningTransport.builder(config, node)
-                .listeners(List.of(metrics.of(options.member()), node.metrics()))
+                .listeners(List.of(metrics.of(options.member()), node.metrics(), progress))
                 .snapshotReceiver(snapshotStore)
+                .snapshotUploads(files)
                 .receiveBytes(options.limits().heap().receiveBytes());
         for (URI url : options.listenPeers()) {
             UrlHost host = UrlHost.of(url);

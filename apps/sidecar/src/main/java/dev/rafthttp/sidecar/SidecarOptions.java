@@ -37,6 +37,8 @@ import java.util.Optional;
  *     trusts
  * @param unknownTypes whether the node gets messages whose type has an unknown number
  * @param snapshotDir the folder for received snapshot data
+ * @param snapshotMaxAge after which received snapshot data is deleted, if the node has not done so
+ * @param snapshotSourceDir the folder whose files the node may name as snapshot data; empty if there is none
  * @param stateDir the folder for peers that were changed at run time
  * @param grace how long the sidecar may take to stop
  * @param limits what messages and senders may take
@@ -60,6 +62,8 @@ public record SidecarOptions(
         Optional<TrustedCa> callbackCa,
         boolean unknownTypes,
         Path snapshotDir,
+        Duration snapshotMaxAge,
+        Optional<Path> snapshotSourceDir,
         Path stateDir,
         Duration grace,
         Limits limits,
@@ -85,6 +89,8 @@ public record SidecarOptions(
                 callbackCa,
                 unknownTypes,
                 folder.resolve("snapshots"),
+                snapshotMaxAge,
+                snapshotSourceDir,
                 folder.resolve("state"),
                 otherGrace,
                 limits,

@@ -68,6 +68,8 @@ class AbsentNodeIT extends SidecarFixture {
                 Optional.empty(),
                 false,
                 folder.resolve("snapshots"),
+                Duration.ofDays(1),
+                Optional.empty(),
                 folder.resolve("state"),
                 Duration.ofMillis(500),
                 Limits.OF_JVM,

@@ -205,6 +205,14 @@ class ApiDocumentTest extends SidecarFixture {
                 .isEqualTo(415);
         assertThat(exercise("get /v1/faults", "/v1/faults")).isEqualTo(200);
         assertThat(exercise("delete /v1/faults", "/v1/faults")).isEqualTo(204);
+        String rate = "/v1/snapshot-rate";
+        assertThat(exercise("put " + rate, rate, json, utf8("{\"bytesPerSecond\":50000000}")))
+                .isEqualTo(200);
+        for (String invalid : List.of("1", "-1", "\"65536\"", "65536.5", "null", "0,\"x\":1", "1" + "0".repeat(20))) {
+            assertThat(exercise("put " + rate, rate, json, utf8("{\"bytesPerSecond\":" + invalid + "}")))
+                    .isEqualTo(400);
+        }
+        assertThat(exercise("get " + rate, rate)).isEqualTo(200);
         assertThat(exercise("get /v1/safety", "/v1/safety")).isEqualTo(200);
         assertThat(exercise("delete /v1/safety", "/v1/safety")).isEqualTo(204);
         assertThat(exercise("get /v1/tap", "/v1/tap")).isEqualTo(200);
@@ -248,6 +256,7 @@ class ApiDocumentTest extends SidecarFixture {
                 "/v1/events",
                 "/v1/tap",
                 "/v1/faults",
+                "/v1/snapshot-rate",
                 "/v1/safety",
                 "/v1/peers")) {
             assertThat(exercise("head " + path, path)).as(path).isEqualTo(200);

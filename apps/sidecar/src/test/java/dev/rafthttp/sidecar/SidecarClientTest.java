@@ -15,14 +15,17 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.sidecarclient.SnapshotEvent;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,6 +37,7 @@ class SidecarClientTest extends SidecarFixture {
     private final RecordingCallback raftA = new RecordingCallback();
     private final RecordingCallback raftB = new RecordingCallback();
     private final byte[] snapshotData = new byte[3 << 20];
+    private final List<SnapshotEvent> progress = new CopyOnWriteArrayList<>();
     private Sidecar sidecarA;
     private SidecarClient a;
     private SidecarClient b;
@@ -45,7 +49,7 @@ class SidecarClientTest extends SidecarFixture {
         sidecarA = a();
         start(Sidecars.options(
                 Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.of(token)));
-        a = started(client(nodeA, Sidecars.A, raftA));
+        a = started(client(nodeA, Sidecars.A, raftA).snapshotProgress(progress::add));
         b = started(client(nodeB, Sidecars.B, raftB).token("secret"));
         await().until(() ->
                 a.isConnected() && b.isConnected() && a.isReachable(Sidecars.B) && b.isReachable(Sidecars.A));
@@ -81,6 +85,29 @@ class SidecarClientTest extends SidecarFixture {
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("it answered 404")
                 .hasMessageContaining("7-1200");
+    }
+
+    @Test
+    void shouldSendAFileAndTellItsProgressWhenTheNodeNamesIt() throws Exception {
+        Path file = Files.write(Files.createDirectory(folder.resolve("sources")).resolve("7.db"), snapshotData);
+        a.setSnapshotRate(1L << 30);
+
+        a.sendSnapshotFile(snapshot(Sidecars.B), "7.db");
+        Files.delete(file);
+
+        await().until(() -> progress.stream().anyMatch(event -> event.state().equals("finished")));
+        assertThat(progress).last().returns((long) snapshotData.length, SnapshotEvent::bytes);
+        assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
+        try (InputStream received = b.readSnapshot(7, 1200)) {
+            assertThat(received.readAllBytes()).isEqualTo(snapshotData);
+        }
+        assertThatThrownBy(() -> a.sendSnapshotFile(snapshot(Sidecars.B), "../token"))
+                .hasMessageContaining("it answered 400");
+        assertThatThrownBy(() -> a.setSnapshotRate(1)).hasMessageContaining("it answered 400");
+        assertThat(json(get(nodeA.resolve("/v1/snapshot-rate")))
+                        .get("bytesPerSecond")
+                        .getAsLong())
+                .isEqualTo(1L << 30);
     }
 
     @Test

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.Command;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -23,12 +27,18 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** {@code /v1/snapshots}, over real loopback HTTP: what the node of a sends, the node of b gets. */
@@ -370,6 +380,142 @@ class SnapshotsIT extends SidecarFixture {
             line = events.readLine();
         }
         assertThat(line).contains("\"id\":\"b-1-3\"").contains("\"error\":");
+    }
+
+    private static JsonObject nextEvent(BufferedReader events, String containing) {
+        String line = events.lines()
+                .filter(each -> each.startsWith("data: ") && each.contains(containing))
+                .findFirst()
+                .orElseThrow();
+        return JsonParser.parseString(line.substring("data: ".length())).getAsJsonObject();
+    }
+
+    private void setRate(long bytesPerSecond) throws Exception {
+        byte[] body = ("{\"bytesPerSecond\":" + bytesPerSecond + "}").getBytes(StandardCharsets.UTF_8);
+        assertThat(ask("PUT", nodeA.resolve("/v1/snapshot-rate"), "application/json", body)
+                        .statusCode())
+                .isEqualTo(200);
+    }
+
+    private List<Path> filesOf(String member) throws IOException {
+        try (Stream<Path> files = Files.list(folder.resolve("snapshots-" + member))) {
+            return files.filter(file -> !file.endsWith("rafthttp.lock")).toList();
+        }
+    }
+
+    @Test
+    void shouldAnswerEarlyAndBeginAgainFromTheSpoolWhenThePeerLosesWhatItHad() throws Exception {
+        a();
+        Sidecar first = b(Optional.empty());
+        BufferedReader sent = lines(nodeA.resolve("/v1/events"));
+        BufferedReader come = lines(nodeB.resolve("/v1/events"));
+        // More than the transport buffers, and minutes at this rate.
+        byte[] large = Arrays.copyOf(snapshotData, 16 << 20);
+        setRate(32 << 10);
+
+        assertThat(send(snapshot(50), large).statusCode()).isEqualTo(202);
+        assertThat(nextEvent(come, "transferring").get("id").getAsString()).isEqualTo("a-1-50");
+        assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString())
+                .isIn("transferring", "resuming");
+        first.close();
+        running.remove(first);
+        for (Path partial : filesOf("b")) {
+            Files.deleteIfExists(partial);
+        }
+        b(Optional.empty());
+        setRate(0);
+
+        JsonObject end = nextEvent(sent, "\"state\":\"f");
+        assertThat(end.get("state").getAsString()).as("%s", end).isEqualTo("finished");
+        assertThat(end.getAsJsonObject("retries").keySet()).isNotEmpty();
+        assertThat(fetch("GET", "1-50").body()).isEqualTo(large);
+        assertThat(filesOf("a")).isEmpty();
+        assertThat(filesOf("b")).hasSize(1);
+    }
+
+    private void startWithQuotas(long ofA, long ofB) {
+        start(Sidecars.withLimits(
+                Sidecars.options(
+                        Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
+                Limits.OF_JVM.withSnapshotBytes(ofA)));
+        start(Sidecars.withLimits(
+                Sidecars.options(
+                        Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
+                Limits.OF_JVM.withSnapshotBytes(ofB)));
+    }
+
+    @Test
+    void shouldStreamWithoutASpoolEvictAndThenRefuseWhenTheQuotasAreSmall() throws Exception {
+        FileSnapshotStore earlier = new FileSnapshotStore(folder.resolve("snapshots-b"));
+        for (int index = 1; index <= 3; index++) {
+            Files.setLastModifiedTime(
+                    Files.write(earlier.path(1, index), new byte[1 << 20]),
+                    FileTime.from(Instant.now().minus(Duration.ofHours(index == 1 ? 25 : 1))));
+        }
+        startWithQuotas(1 << 20, 5 << 20);
+        assertThat(filesOf("b")).containsExactlyInAnyOrder(fileOfB(earlier, 2), fileOfB(earlier, 3));
+        DataInputStream in = read();
+        BufferedReader events = lines(nodeA.resolve("/v1/events"));
+        URI url = nodeA.resolve("/v1/snapshots");
+
+        assertThat(ask("POST", url, "application/octet-stream", body(snapshot(4), snapshotData))
+                        .statusCode())
+                .isEqualTo(202);
+        assertThat(next(in)).isEqualTo(snapshot(4));
+        assertThat(fetch("GET", "1-4").body()).isEqualTo(snapshotData);
+        HttpResponse<String> refused = ask("POST", url, "application/octet-stream", body(snapshot(5), new byte[10]));
+
+        assertThat(refused.statusCode()).isEqualTo(502);
+        assertThat(nextEvent(events, "\"failed\"").get("error").getAsString())
+                .contains("has not deleted 3145728 bytes from member a");
+        assertThat(filesOf("b")).containsExactly(fileOfB(earlier, 4));
+    }
+
+    private Path fileOfB(FileSnapshotStore store, long index) {
+        return folder.resolve("snapshots-b").resolve(store.path(1, index).getFileName());
+    }
+
+    @Test
+    void shouldReadOnlyRegularFilesOfTheFolderWhenTheNodeNamesOne() throws Exception {
+        a();
+        b(Optional.empty());
+        Path sources = Files.createDirectory(folder.resolve("sources"));
+        Path secret = Files.writeString(folder.resolve("secret"), "secret");
+        Files.write(sources.resolve("good.db"), snapshotData);
+        Files.createSymbolicLink(sources.resolve("link"), secret);
+        Files.createSymbolicLink(sources.resolve("up"), folder);
+        Files.createDirectory(sources.resolve("folder"));
+        Command.of("mkfifo", sources.resolve("pipe")).check();
+        byte[] frame = Sidecars.frame(snapshot(60));
+        DataInputStream in = read();
+
+        for (String name : List.of(
+                "../secret",
+                "..%2Fsecret",
+                secret.toString(),
+                "link",
+                "up/secret",
+                "folder",
+                "pipe",
+                "..",
+                "",
+                "none",
+                "%ff",
+                "a%00",
+                "good.db&file=good.db",
+                "good.db&fiel=x")) {
+            assertThat(named(name, frame)).as(name).isEqualTo(400);
+        }
+        assertThat(named("good.db", body(snapshot(60), new byte[1]))).isEqualTo(400);
+        assertThat(named("good.db", frame)).isEqualTo(202);
+
+        assertThat(next(in)).isEqualTo(snapshot(60));
+        assertThat(fetch("GET", "1-60").body()).isEqualTo(snapshotData);
+    }
+
+    private int named(String name, byte[] body) throws Exception {
+        return ask("POST", nodeA.resolve("/v1/snapshots?file=" + name), "application/octet-stream", body)
+                .statusCode();
     }
 
     @Test

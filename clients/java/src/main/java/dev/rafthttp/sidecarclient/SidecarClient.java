@@ -42,7 +42,7 @@ public final class SidecarClient implements AutoCloseable {
         sidecar = new OwnSidecar(http, builder.member, builder.cluster);
         sender = new SidecarSender(sidecar);
         snapshots = new SidecarSnapshots(http);
-        events = new SidecarEvents(sidecar, snapshots, builder.callback);
+        events = new SidecarEvents(sidecar, snapshots, builder.callback, builder.progress);
         AtomicBoolean isRefused = new AtomicBoolean();
         Consumer<WrongSidecarException> refused = cause -> {
             if (isRefused.compareAndSet(false, true)) {
@@ -91,8 +91,8 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a snapshot with its data. Blocks until the sidecar has read the whole snapshot data, which it does as fast
-     * as the peer takes it, or has refused it.
+     * Sends a snapshot with its data. Blocks until the sidecar has read the whole snapshot data, or has refused it. The
+     * sidecar reads as fast as its disk allows, or as the peer takes it if the data does not fit there.
      *
      * <p>If the sidecar has read the snapshot, or has begun to send it (status 502),
      * {@link RaftCallback#reportSnapshot} tells how it ended, even if the sidecar was restarted meanwhile. If this
@@ -105,6 +105,26 @@ public final class SidecarClient implements AutoCloseable {
      */
     public void sendSnapshot(Message message, InputStream snapshotData) throws IOException, InterruptedException {
         snapshots.send(message, snapshotData);
+    }
+
+    /**
+     * As {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until it has opened the file, which may then be
+     * deleted, but not changed.
+     *
+     * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a folder
+     */
+    public void sendSnapshotFile(Message message, String name) throws IOException, InterruptedException {
+        snapshots.sendFile(message, name);
+    }
+
+    /**
+     * Limits the bytes per second of all snapshots that the sidecar sends, until it is restarted. Blocks for at most 5 s.
+     *
+     * @param bytesPerSecond 32 KiB or more; 0 for no limit
+     * @throws IOException if the sidecar refuses it, or is out of reach
+     */
+    public void setSnapshotRate(long bytesPerSecond) throws IOException, InterruptedException {
+        snapshots.setRate(bytesPerSecond);
     }
 
     /**
@@ -170,6 +190,7 @@ public final class SidecarClient implements AutoCloseable {
         private final RaftCallback callback;
         private Optional<Supplier<String>> token = Optional.empty();
         private Optional<TrustedCa> trusted = Optional.empty();
+        private Consumer<SnapshotEvent> progress = event -> {};
         private Consumer<WrongSidecarException> refused =
                 cause -> LOG.error("nothing is sent or read: {}", cause.getMessage());
 
@@ -217,6 +238,12 @@ public final class SidecarClient implements AutoCloseable {
          */
         public Builder refused(Consumer<WrongSidecarException> told) {
             refused = told;
+            return this;
+        }
+
+        /** Sets what is told the progress of snapshots, about once per second, on the thread of the events. It must not block. */
+        public Builder snapshotProgress(Consumer<SnapshotEvent> told) {
+            progress = told;
             return this;
         }
 

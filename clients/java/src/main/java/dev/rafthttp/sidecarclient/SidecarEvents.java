@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,7 @@ final class SidecarEvents implements LongRequest.Attempt {
     private final OwnSidecar sidecar;
     private final SidecarSnapshots snapshots;
     private final RaftCallback callback;
+    private final Consumer<SnapshotEvent> progress;
     private final Set<MemberId> active = ConcurrentHashMap.newKeySet();
 
     // Owned by the request's thread.
@@ -38,10 +40,12 @@ final class SidecarEvents implements LongRequest.Attempt {
     private @Nullable String run;
 
     /** @param callback told on the request's thread */
-    SidecarEvents(OwnSidecar sidecar, SidecarSnapshots snapshots, RaftCallback callback) {
+    SidecarEvents(
+            OwnSidecar sidecar, SidecarSnapshots snapshots, RaftCallback callback, Consumer<SnapshotEvent> progress) {
         this.sidecar = sidecar;
         this.snapshots = snapshots;
         this.callback = callback;
+        this.progress = progress;
     }
 
     /** Whether the sidecar reaches a peer. Any thread. */
@@ -86,7 +90,9 @@ final class SidecarEvents implements LongRequest.Attempt {
                 if (!text(data, "state").equals("sending")) {
                     snapshots.ended(text(data, "id"));
                 }
+                progress.accept(SnapshotEvent.of(true, data));
             }
+            case "snapshot-receiving" -> progress.accept(SnapshotEvent.of(false, data));
             case "peer-active" -> active.add(peer(data));
             case "peer-inactive" -> active.remove(peer(data));
             case "member-removed" ->

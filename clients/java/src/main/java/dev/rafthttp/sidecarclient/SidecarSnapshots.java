@@ -9,7 +9,9 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +53,20 @@ final class SidecarSnapshots {
 
     /** As {@link SidecarClient#sendSnapshot}. */
     void send(Message message, InputStream snapshotData) throws IOException, InterruptedException {
+        post(PATH, message, snapshotData);
+    }
+
+    /** As {@link SidecarClient#sendSnapshotFile}. */
+    void sendFile(Message message, String name) throws IOException, InterruptedException {
+        post(PATH + "?file=" + URLEncoder.encode(name, StandardCharsets.UTF_8), message, InputStream.nullInputStream());
+    }
+
+    /** As {@link SidecarClient#setSnapshotRate}. */
+    void setRate(long bytesPerSecond) throws IOException, InterruptedException {
+        http.put("/v1/snapshot-rate", "{\"bytesPerSecond\":" + bytesPerSecond + "}");
+    }
+
+    private void post(String path, Message message, InputStream snapshotData) throws IOException, InterruptedException {
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
@@ -58,7 +74,7 @@ final class SidecarSnapshots {
         inFlight.add(posted);
         boolean isToBeTold = false;
         try (snapshotData;
-                SidecarPost post = new SidecarPost(http, PATH, () -> {})) {
+                SidecarPost post = new SidecarPost(http, path, () -> {})) {
             post.open();
             if (write(message, post) && write(snapshotData, post)) {
                 post.end();

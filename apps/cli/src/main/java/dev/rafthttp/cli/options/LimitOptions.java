@@ -4,6 +4,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.internal.config.TransportConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +33,9 @@ public class LimitOptions {
     static final String MAX_NODE_CONNECTIONS = "--max-node-connections";
     static final String MAX_NODE_READERS = "--max-node-readers";
     static final String MAX_PEERS = "--max-peers";
+
+    static final String SNAPSHOT_RATE = "--snapshot-rate";
+    static final String MAX_CONCURRENT_SNAPSHOTS = "--max-concurrent-snapshots";
 
     private static final int MOST_CONNECTIONS = 1 << 20;
     private static final int MOST_BODY_RATE = 1 << 30;
@@ -130,6 +134,19 @@ public class LimitOptions {
             description = "the most peers or members that the HTTP API accepts (default 256)")
     public @Nullable String peers;
 
+    @Option(
+            names = SNAPSHOT_RATE,
+            paramLabel = "SIZE",
+            description = "the most bytes per second of all snapshots that are sent, from 32KiB; PUT /v1/snapshot-rate"
+                    + " changes it (default 0, no limit)")
+    public @Nullable String snapshotRate;
+
+    @Option(
+            names = MAX_CONCURRENT_SNAPSHOTS,
+            paramLabel = "NUMBER",
+            description = "the most snapshots that are sent at a time; further ones wait (default 4)")
+    public @Nullable String concurrentSnapshots;
+
     /** Reads the limits; wrong ones are added to the errors. */
     public Limits check(ValidationErrors errors) {
         return withAccess(check(Runtime.getRuntime().maxMemory(), errors), errors);
@@ -177,13 +194,9 @@ public class LimitOptions {
         if (text == null) {
             return otherwise;
         }
-        Matcher matcher = SIZE.matcher(text.strip());
-        if (matcher.matches()) {
-            long number = Long.parseLong(matcher.group(1));
-            long unit = Objects.requireNonNull(UNITS.get(matcher.group(2)));
-            if (number <= most / unit && number * unit >= MIN) {
-                return number * unit;
-            }
+        long bytes = bytes(text);
+        if (bytes >= MIN && bytes <= most) {
+            return bytes;
         }
         errors.add(
                 option,
@@ -204,7 +217,39 @@ public class LimitOptions {
                 Values.number(MAX_NODE_READERS, nodeReaders, 1, MOST_CONNECTIONS, usual.apiReaders(), errors),
                 Values.number(MAX_PEERS, peers, 1, MOST_CONNECTIONS, usual.peers(), errors),
                 usual.snapshotBytes(),
+                snapshotRate(errors),
+                Values.number(
+                        MAX_CONCURRENT_SNAPSHOTS,
+                        concurrentSnapshots,
+                        1,
+                        TransportConfig.MAX_CONCURRENT_SNAPSHOTS,
+                        usual.concurrentSnapshots(),
+                        errors),
                 usual.timeouts());
+    }
+
+    private long snapshotRate(ValidationErrors errors) {
+        long rate = snapshotRate == null ? 0 : bytes(snapshotRate);
+        if (TransportConfig.errorInSnapshotRate(rate).isEmpty()) {
+            return rate;
+        }
+        errors.add(
+                SNAPSHOT_RATE,
+                String.valueOf(snapshotRate),
+                "bytes per second, or a number with a unit, KiB, MiB or GiB, at least "
+                        + TransportConfig.MIN_SNAPSHOT_RATE + " bytes, or 0 for no limit");
+        return 0;
+    }
+
+    /** Returns -1 if the text is no size. */
+    private static long bytes(String text) {
+        Matcher matcher = SIZE.matcher(text.strip());
+        if (!matcher.matches()) {
+            return -1;
+        }
+        long number = Long.parseLong(matcher.group(1));
+        long unit = Objects.requireNonNull(UNITS.get(matcher.group(2)));
+        return number <= Long.MAX_VALUE / unit ? number * unit : -1;
     }
 
     private AccessLimits access(ValidationErrors errors) {

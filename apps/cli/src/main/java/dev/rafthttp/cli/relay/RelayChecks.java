@@ -13,6 +13,7 @@ import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
+import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.NamedValues;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.Values;
@@ -81,7 +82,11 @@ final class RelayChecks {
         PeerPaths paths = paths();
         Duration grace = flags.shutdown.check(errors);
         Optional<Path> stateDir = flags.state.check(errors);
-        Limits limits = flags.limits.check(errors).withTimeouts(flags.network.timeouts(errors));
+        Optional<Path> snapshotDir = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a folder", errors);
+        Limits limits = flags.limits
+                .check(errors)
+                .withTimeouts(flags.network.timeouts(errors))
+                .withSnapshotBytes(quota());
         Experiment experiment = flags.experiment.check(errors);
         Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
         Optional<FaultScript> script = errors.isEmpty() ? script(ids) : Optional.empty();
@@ -104,9 +109,17 @@ final class RelayChecks {
                 grace,
                 stateDir.orElseGet(
                         () -> Folders.usual(local.<Object>map(id -> id).orElse(topology.cluster()), "relay")),
+                snapshotDir,
                 limits,
                 script.isPresent() ? experiment.withFaults() : experiment,
                 script);
+    }
+
+    private long quota() {
+        String given = flags.limits.maxSnapshotDirBytes;
+        return "0".equals(given)
+                ? 0
+                : LimitOptions.size(RelayFlags.MAX_SNAPSHOT_DIR_BYTES, given, Long.MAX_VALUE, errors);
     }
 
     private PeerPaths paths() {
@@ -128,6 +141,12 @@ final class RelayChecks {
                                 + (flags.peering.uplinks == null ? RelayFlags.LISTEN_UPLINK : RelayFlags.UPLINKS));
             } else {
                 require(RelayFlags.TARGETS, flags.peering.targets, names);
+            }
+            if (flags.limits.snapshotRate != null) {
+                errors.add(
+                        "--snapshot-rate",
+                        flags.limits.snapshotRate,
+                        "this option only with " + RelayFlags.LOCAL + ", because only uplinks are paced");
             }
             return;
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.relay;
 
+import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.ExperimentOptions;
@@ -22,6 +23,7 @@ final class RelayFlags {
     static final String MEMBER_IDS = "--member-ids";
     static final String CLUSTER_ID = "--cluster-id";
     static final String FORWARD_PATHS = "--forward-paths";
+    static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
     static final String FAULTS_SCRIPT = "--faults-script";
 
     @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
@@ -40,10 +42,10 @@ final class RelayFlags {
     ApiOptions api = new ApiOptions();
 
     @ArgGroup(validate = false, order = 6, heading = "%nFolders:%n")
-    StateOptions state = new StateOptions();
+    State state = new State();
 
     @ArgGroup(validate = false, order = 7, heading = "%nLimits:%n")
-    LimitOptions limits = new LimitOptions();
+    Limits limits = new Limits();
 
     @ArgGroup(validate = false, order = 8, heading = "%nExperiments:%n")
     Experiments experiment = new Experiments();
@@ -93,6 +95,25 @@ final class RelayFlags {
                 description =
                         "requests to forward besides those of etcd's members, as in GET:/debug/pprof/* (default: none)")
         @Nullable String forwardPaths;
+    }
+
+    static final class State extends StateOptions {
+        @Option(
+                names = Folders.SNAPSHOT_DIR,
+                paramLabel = "DIR",
+                description = "with --local, where a snapshot from another relay is kept until the member has it"
+                        + " (default: snapshots in --state-dir)")
+        @Nullable String snapshotDir;
+    }
+
+    static final class Limits extends LimitOptions {
+        @Option(
+                names = MAX_SNAPSHOT_DIR_BYTES,
+                paramLabel = "SIZE",
+                description =
+                        "with --local, the most that snapshots may take there; 0: none is kept, and none can be resumed"
+                                + " (default: all of the disk but a twentieth, or but 1GiB of a large one)")
+        @Nullable String maxSnapshotDirBytes;
     }
 
     static final class Experiments extends ExperimentOptions {

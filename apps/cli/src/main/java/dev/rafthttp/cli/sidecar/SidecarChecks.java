@@ -3,6 +3,7 @@ package dev.rafthttp.cli.sidecar;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.HttpUrl;
@@ -19,6 +20,7 @@ import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.sidecar.snapshots.SourceFolder;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;
@@ -79,6 +81,9 @@ public final class SidecarChecks {
                 id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
                 errors);
         Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a folder", errors);
+        Duration snapshotMaxAge = Durations.readAge(SidecarFlags.SNAPSHOT_MAX_AGE, flags.state.snapshotMaxAge, errors)
+                .orElse(Duration.ofDays(1));
+        Optional<Path> sources = Values.path(SourceFolder.OPTION, flags.state.snapshotSourceDir, "a folder", errors);
         Optional<Path> state = flags.state.check(errors);
         Duration grace = flags.shutdown.check(errors);
         Limits limits = flags.limits
@@ -108,6 +113,8 @@ public final class SidecarChecks {
                 callbackCa,
                 unknownTypes,
                 snapshots.orElseGet(() -> Folders.usual(who.member(), "snapshots")),
+                snapshotMaxAge,
+                sources,
                 state.orElseGet(() -> Folders.usual(who.member(), "state")),
                 grace,
                 limits,

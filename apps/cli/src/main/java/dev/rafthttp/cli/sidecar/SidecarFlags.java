@@ -9,6 +9,7 @@ import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
+import dev.rafthttp.sidecar.snapshots.SourceFolder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -27,6 +28,7 @@ public final class SidecarFlags {
     static final String UNKNOWN_TYPES = "--deliver-unknown-types";
     static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
     static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
+    static final String SNAPSHOT_MAX_AGE = "--snapshot-max-age";
 
     @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
     Member member = new Member();
@@ -124,15 +126,28 @@ public final class SidecarFlags {
                 description =
                         "where received snapshot data is kept (default ./MEMBER.rafthttp/snapshots, by this member's ID)")
         @Nullable String snapshotDir;
+
+        @Option(
+                names = SNAPSHOT_MAX_AGE,
+                paramLabel = "TIME",
+                description =
+                        "received snapshot data that the node has not deleted is deleted at this age (default 24h)")
+        @Nullable String snapshotMaxAge;
+
+        @Option(
+                names = SourceFolder.OPTION,
+                paramLabel = "DIR",
+                description =
+                        "the folder whose files the node may name as snapshot data, instead of posting it (default: none)")
+        @Nullable String snapshotSourceDir;
     }
 
     static final class Limits extends LimitOptions {
         @Option(
                 names = MAX_SNAPSHOT_DIR_BYTES,
                 paramLabel = "SIZE",
-                description =
-                        "the most that received snapshot data may take there (default: all of the disk but a twentieth,"
-                                + " or but 1GiB of a large one)")
+                description = "the most that snapshot data may take there (default: all of the disk but a twentieth,"
+                        + " or but 1GiB of a large one)")
         @Nullable String maxSnapshotDirBytes;
     }
 }

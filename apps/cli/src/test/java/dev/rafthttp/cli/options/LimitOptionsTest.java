@@ -108,8 +108,35 @@ class LimitOptionsTest {
                         3,
                         256,
                         Long.MAX_VALUE,
+                        0,
+                        4,
                         Map.of()));
         assertThat(errors.isEmpty()).isTrue();
+    }
+
+    @Test
+    void shouldTakeTheLimitsOfSnapshots() {
+        options.snapshotRate = "50MiB";
+        options.concurrentSnapshots = "2";
+
+        assertThat(options.check(errors))
+                .returns(50L << 20, Limits::snapshotRate)
+                .returns(2, Limits::concurrentSnapshots);
+        options.snapshotRate = "0";
+        assertThat(options.check(errors).snapshotRate()).isZero();
+        assertThat(errors.isEmpty()).isTrue();
+    }
+
+    @Test
+    void shouldSayWhatIsWrongWithTheLimitsOfSnapshots() {
+        options.snapshotRate = "31KiB";
+        options.concurrentSnapshots = "17";
+
+        options.check(errors);
+
+        assertThatThrownBy(errors::throwIfAny)
+                .hasMessageContaining("--snapshot-rate \"31KiB\": expected bytes per second")
+                .hasMessageContaining("--max-concurrent-snapshots \"17\": expected a number from 1 to 16");
     }
 
     @Test

@@ -90,6 +90,21 @@ class RelayChecksTest {
     }
 
     @Test
+    void shouldTakeTheOptionsOfSnapshotsOnlyWhenThereAreUplinks() {
+        flags.state.snapshotDir = "uploads";
+        flags.limits.maxSnapshotDirBytes = "0";
+        flags.limits.snapshotRate = "1MiB";
+        assertThat(errors()).singleElement().asString().contains("--snapshot-rate", "only with --local");
+        besideB();
+
+        RelayOptions options = conclude();
+
+        assertThat(options.snapshotDir()).contains(Path.of("uploads"));
+        assertThat(options.limits().snapshotBytes()).isZero();
+        assertThat(options.limits().snapshotRate()).isEqualTo(1 << 20);
+    }
+
+    @Test
     void shouldTakeIdsAsGivenWhenTheyCannotBeDerived() {
         flags.cluster.memberIds = "c=1234abcd";
         flags.cluster.clusterId = "fa382b6b47c3c31";

@@ -83,6 +83,12 @@ class SidecarChecksTest {
 
         assertThat(options.snapshotDir()).isEqualTo(Path.of("./2d1b1a9e7e94b7cb.rafthttp/snapshots"));
         assertThat(options.stateDir()).isEqualTo(Path.of("elsewhere"));
+        assertThat(options.snapshotMaxAge()).hasHours(24);
+        assertThat(options.snapshotSourceDir()).isEmpty();
+        flags.state.snapshotMaxAge = "72h";
+        flags.state.snapshotSourceDir = "outgoing";
+        assertThat(conclude().snapshotMaxAge()).hasDays(3);
+        assertThat(conclude().snapshotSourceDir()).contains(Path.of("outgoing"));
         flags.state.stateDir = null;
         assertThat(conclude().stateDir()).isEqualTo(Path.of("./2d1b1a9e7e94b7cb.rafthttp/state"));
     }

@@ -100,6 +100,11 @@ public final class NodeEvents {
         snapshots.add(SNAPSHOT_PROGRESS, data);
     }
 
+    /** A snapshot is arriving from a peer. */
+    public void snapshotReceiving(MemberId peer, JsonObject data) {
+        progress.add("snapshot-receiving", peer.toString(), data);
+    }
+
     /** Messages of the node were dropped, all for the same reason. */
     public void messagesDropped(String reason, Object data) {
         outages.add(MESSAGE_DROPPED, MESSAGE_DROPPED + " " + reason, data);

@@ -3,29 +3,26 @@ package dev.rafthttp.sidecar.snapshots;
 import com.google.gson.JsonObject;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.ErrorGuard;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.FramingError;
-import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -33,6 +30,8 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.Fields;
+import org.eclipse.jetty.util.UrlEncoded;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One {@code POST /v1/snapshots}. Its body is a frame with the message, followed by the snapshot data. This class is the
- * stream from which the transport reads the snapshot data.
+ * stream from which the snapshot data is read. If the request names a file, the body is only the frame.
  *
  * <p>Message and snapshot data are read as they arrive, and no thread waits for the node. The request is answered when the
  * whole snapshot data has been read, or when sending fails before that. An event later tells whether the peer has taken the
@@ -53,12 +52,9 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
 
     private static final LogLimiter SHORTAGES = new LogLimiter(System::nanoTime);
 
-    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     private final Request request;
     private final Response response;
     private final Callback callback;
-    private final NodeEvents events;
     private final BiConsumer<Message, PostedSnapshot> sender;
     private final MessageDecoder decoder;
     private final FramingError invalid = new FramingError();
@@ -71,16 +67,15 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
      */
     private boolean kept;
 
-    private String id = "";
-    private JsonObject progress = new JsonObject();
-    private long read;
-    private long toldNanos;
+    private Optional<String> file = Optional.empty();
 
-    private MemberId peer = new MemberId(1);
+    /** Null until the sending begins. */
+    private volatile SnapshotEvents.@Nullable Sending sending;
+
+    private final AtomicLong read = new AtomicLong();
 
     // Guarded by this.
     private boolean answered;
-    private boolean over;
 
     /**
      * What has arrived of the snapshot data and has not been read. At first, this is what came together with the message.
@@ -98,13 +93,11 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
             Request request,
             Response response,
             Callback callback,
-            NodeEvents events,
             MessageDecoder decoder,
             BiConsumer<Message, PostedSnapshot> sender) {
         this.request = request;
         this.response = response;
         this.callback = callback;
-        this.events = events;
         this.decoder = decoder;
         this.sender = sender;
     }
@@ -113,11 +106,34 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     void begin() {
         try {
             BodyType.check(request, FrameBatch.CONTENT_TYPE);
-        } catch (RefusedRequestException e) {
+            file = fileOf(request);
+        } catch (IllegalArgumentException e) {
             refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
             return;
         }
         readMessage();
+    }
+
+    private static Optional<String> fileOf(Request request) {
+        Fields query = new Fields(true);
+        try {
+            UrlEncoded.decodeUtf8To(
+                    Objects.requireNonNullElse(request.getHttpURI().getQuery(), ""), query);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the query is not percent-encoded UTF-8: expected ?file=NAME", e);
+        }
+        List<String> names = query.getValuesOrEmpty("file");
+        // A misspelt name would send a snapshot without data.
+        if (names.size() > 1 || query.getSize() != names.size()) {
+            throw new IllegalArgumentException(
+                    "query " + request.getHttpURI().getQuery() + ": expected ?file=NAME, or none");
+        }
+        return names.stream().findFirst();
+    }
+
+    /** The name of the file with the snapshot data; empty if the data is in the body. */
+    Optional<String> file() {
+        return file;
     }
 
     private void readMessage() {
@@ -192,7 +208,14 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
             return false;
         }
         Message whole = message;
-        if (whole != null) {
+        if (whole != null && file.isPresent() && arrived.hasRemaining()) {
+            refuse(
+                    HttpStatus.BAD_REQUEST_400,
+                    "the body goes on at offset " + decoder.offset()
+                            + ": expected only a frame, because a file is named");
+            return false;
+        }
+        if (whole != null && (file.isEmpty() || chunk.isLast())) {
             kept = true;
             decoder.close();
             keep(chunk);
@@ -255,15 +278,20 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     }
 
     /** The sending begins. From now on, the snapshot data is read. */
-    void sending(String snapshot, MemberId to) {
-        id = snapshot;
-        peer = to;
-        progress = SnapshotsApi.id(id);
-        progress.addProperty("peer", peer.toString());
-        if (dataBytes() >= 0) {
-            progress.addProperty("totalBytes", dataBytes());
-        }
-        toldNanos = System.nanoTime();
+    void sending(SnapshotEvents.Sending events) {
+        sending = events;
+        // Nothing is read while the snapshot waits for its turn, or for a slow peer. The transport has a timeout of its
+        // own.
+        request.addIdleTimeoutListener(timeout -> false);
+    }
+
+    /** The sidecar needs nothing more of this request. */
+    void accepted() {
+        respond(HttpStatus.ACCEPTED_202, SnapshotsApi.id(events().id()));
+    }
+
+    private SnapshotEvents.Sending events() {
+        return Objects.requireNonNull(sending);
     }
 
     @Override
@@ -277,14 +305,10 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     public int read(byte[] buffer, int offset, int length) throws IOException {
         int count = take(buffer, offset, length);
         if (count < 0) {
-            respond(HttpStatus.ACCEPTED_202, SnapshotsApi.id(id));
+            events().setTotal(read.get());
+            accepted();
         } else {
-            read += count;
-            long now = System.nanoTime();
-            if (now - toldNanos >= PROGRESS_NANOS) {
-                toldNanos = now;
-                events.snapshotSending(id, progress("sending"));
-            }
+            read.addAndGet(count);
         }
         return count;
     }
@@ -360,26 +384,17 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
         return chunk.get(buffer, offset, length);
     }
 
-    private JsonObject progress(String state) {
-        JsonObject data = progress.deepCopy();
-        data.addProperty("state", state);
-        data.addProperty("bytes", read);
-        return data;
-    }
-
-    /** The sending has ended. Called when nothing is read any more. */
+    /** The sending has ended. */
     void ended(@Nullable Throwable failure) {
-        if (!isFirstEnd()) {
-            return;
-        }
         Throwable cause = failure instanceof CompletionException wrapped && wrapped.getCause() != null
                 ? wrapped.getCause()
                 : failure;
         if (cause == null) {
-            events.snapshotEnded(id, progress("finished"));
-            respond(HttpStatus.ACCEPTED_202, SnapshotsApi.id(id));
+            events().finished();
+            accepted();
         } else {
-            failed(String.valueOf(cause.getMessage()));
+            events().failed(String.valueOf(cause.getMessage()));
+            notSent(String.valueOf(cause.getMessage()));
         }
     }
 
@@ -388,23 +403,13 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
      * late.
      */
     void giveUp() {
-        if (isFirstEnd()) {
-            events.snapshot(peer, SnapshotStatus.FAILURE);
-            failed("the sidecar is stopping, and the snapshot was not sent within --shutdown-grace");
-        }
+        String reason = "the sidecar is stopping, and the snapshot was not sent within --shutdown-grace";
+        events().givenUp(reason);
+        notSent(reason);
     }
 
-    private synchronized boolean isFirstEnd() {
-        boolean isFirst = !over;
-        over = true;
-        return isFirst;
-    }
-
-    private void failed(String reason) {
-        JsonObject data = progress("failed");
-        data.addProperty("error", reason);
-        events.snapshotEnded(id, data);
-        JsonObject error = SnapshotsApi.id(id);
+    private void notSent(String reason) {
+        JsonObject error = SnapshotsApi.id(events().id());
         error.addProperty("error", "the snapshot was not sent: " + reason);
         respond(HttpStatus.BAD_GATEWAY_502, error);
     }

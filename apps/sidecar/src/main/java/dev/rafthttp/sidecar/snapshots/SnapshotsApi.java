@@ -10,17 +10,19 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.spi.FileSnapshotStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Matcher;
@@ -35,6 +37,7 @@ import org.eclipse.jetty.server.ResourceService;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.resource.ResourceFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -54,10 +57,15 @@ public final class SnapshotsApi extends Handler.Abstract {
     /** One of the tags of an If-Match or If-None-Match, with the comma or the end of the value behind it. */
     private static final Pattern TAG = Pattern.compile("\\G\\s*(?:(?:W/)?\"[^\"]*\"|[^\",;\\s]*)\\s*(,|$)");
 
+    private static final Duration EXPIRY_PERIOD = Duration.ofMinutes(1);
+
     private final RaftTransport transport;
     private final Outgoing outgoing;
-    private final NodeEvents events;
+    private final SnapshotEvents events;
     private final ReceivedSnapshots snapshotStore;
+    private final Duration maxAge;
+    private final SpoolFolder spools;
+    private final SourceFolder sources;
     private final ResourceService files = new ResourceService();
     private final Semaphore sending = new Semaphore(MAX_SENDING);
     private final Set<PostedSnapshot> inFlight = ConcurrentHashMap.newKeySet();
@@ -73,16 +81,44 @@ public final class SnapshotsApi extends Handler.Abstract {
         }
     }
 
-    /** @param snapshotStore the snapshot data that came from peers */
+    /**
+     * @param snapshotStore the snapshot data that came from peers
+     * @param maxAge after which that data expires, while this handler runs
+     */
     public SnapshotsApi(
-            RaftTransport transport, Outgoing outgoing, NodeEvents events, ReceivedSnapshots snapshotStore) {
+            RaftTransport transport,
+            Outgoing outgoing,
+            SnapshotEvents events,
+            ReceivedSnapshots snapshotStore,
+            Duration maxAge,
+            SpoolFolder spools,
+            SourceFolder sources) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.events = events;
         this.snapshotStore = snapshotStore;
+        this.maxAge = maxAge;
+        this.spools = spools;
+        this.sources = sources;
         files.setAcceptRanges(true);
         files.setEtags(true);
         installBean(files);
+    }
+
+    @Override
+    protected void doStart() throws Exception {
+        super.doStart();
+        expire();
+    }
+
+    /** Repeats itself until the server's scheduler stops. */
+    private void expire() {
+        getServer()
+                .getScheduler()
+                .schedule(
+                        () -> getServer().getThreadPool().execute(this::expire),
+                        maxAge.compareTo(EXPIRY_PERIOD) < 0 ? maxAge : EXPIRY_PERIOD);
+        snapshotStore.expire(maxAge);
     }
 
     /** How many snapshots of the node are being sent. */
@@ -100,7 +136,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         String path = Request.getPathInContext(request);
         if (path.equals(PATH)) {
             if (HttpMethod.POST.is(request.getMethod())) {
-                new PostedSnapshot(request, response, callback, events, outgoing.newDecoder(), this::send).begin();
+                new PostedSnapshot(request, response, callback, outgoing.newDecoder(), this::send).begin();
             } else if (Json.isAllowed(request, response, callback, "GET", "HEAD", "POST")) {
                 Json.respond(
                         response,
@@ -254,9 +290,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         }
     }
 
-    /**
-     * Gives the transport a message and its data. The request is answered when the transport has read the snapshot data.
-     */
+    /** Gives the transport a message and its data. The request is answered when its body has been read. */
     private void send(Message message, PostedSnapshot posted) {
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
             posted.refuse(
@@ -281,14 +315,36 @@ public final class SnapshotsApi extends Handler.Abstract {
             posted.busy(MAX_SENDING + " snapshots are already being sent, which is the limit: try again later");
             return;
         }
+        FileChannel file;
         try {
-            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            String id = new MemberId(message.getTo()) + "-" + Long.toUnsignedString(metadata.getTerm()) + "-"
-                    + Long.toUnsignedString(metadata.getIndex());
-            posted.sending(id, new MemberId(message.getTo()));
+            file = posted.file().map(sources::open).orElse(null);
+        } catch (IllegalArgumentException e) {
+            sending.release();
+            posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
+            return;
+        } catch (RuntimeException | Error e) {
+            sending.release();
+            throw e;
+        }
+        transfer(message, posted, file);
+    }
+
+    /** @param file null if the data is in the request */
+    private void transfer(Message message, PostedSnapshot posted, @Nullable FileChannel file) {
+        SnapshotEvents.Sending progress = null;
+        try {
+            long bytes = file == null ? posted.dataBytes() : sizeOf(file);
+            progress = events.begin(message, bytes);
+            posted.sending(progress);
             inFlight.add(posted);
             outgoing.sending(message);
-            transport.sendSnapshot(message, posted, posted.dataBytes()).whenComplete((done, failure) -> {
+            CompletionStage<Void> outcome = file == null
+                    ? transport.sendSnapshot(
+                            message,
+                            new SpooledData(posted, bytes, spools, getServer().getThreadPool()),
+                            bytes)
+                    : transport.sendSnapshot(message, file);
+            outcome.whenComplete((done, failure) -> {
                 sending.release();
                 try {
                     posted.ended(failure);
@@ -299,7 +355,22 @@ public final class SnapshotsApi extends Handler.Abstract {
         } catch (RuntimeException | Error e) {
             sending.release();
             inFlight.remove(posted);
+            IO.close(file);
+            if (progress != null) {
+                progress.failed(e.toString());
+            }
             throw e;
+        }
+        if (file != null) {
+            posted.accepted();
+        }
+    }
+
+    private static long sizeOf(FileChannel file) {
+        try {
+            return file.size();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

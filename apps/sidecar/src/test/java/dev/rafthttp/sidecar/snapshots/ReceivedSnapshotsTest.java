@@ -14,7 +14,12 @@ import dev.rafthttp.spi.SnapshotStoreException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,6 +148,72 @@ class ReceivedSnapshotsTest {
 
         snapshotStore.receive(snapshot(0xb, 3), snapshotData());
         assertThat(snapshotStore.path(TERM, 3)).hasSize(100);
+    }
+
+    @Test
+    void shouldRenameTheFileWhenItCameAsAnUpload() throws Exception {
+        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
+        Path upload = Files.write(folder.toRealPath().resolve("upload"), new byte[100]);
+
+        snapshotStore.receive(SNAPSHOT, upload);
+
+        assertThat(upload).doesNotExist();
+        assertGoneWithOneDelete(snapshotStore);
+    }
+
+    /** As an earlier run has left it. */
+    private static void leave(ReceivedSnapshots snapshotStore, long index, Duration age) throws IOException {
+        Path file = Files.write(snapshotStore.path(TERM, index), new byte[100]);
+        Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(age)));
+    }
+
+    private static List<Long> indexes(ReceivedSnapshots snapshotStore) throws IOException {
+        return snapshotStore.list().stream()
+                .map(FileSnapshotStore.Stored::index)
+                .toList();
+    }
+
+    @Test
+    void shouldDeleteWhatIsTooOldUnlessItIsArrivingAgain() throws Exception {
+        RecordingCallback raft = new RecordingCallback();
+        raft.room().holdWhen(message -> true);
+        ReceivedSnapshots snapshotStore = snapshotStore(raft);
+        snapshotStore.receive(snapshot(0xa, 3), snapshotData());
+        leave(snapshotStore, 1, Duration.ofHours(25));
+        leave(snapshotStore, 2, Duration.ofHours(23));
+        leave(snapshotStore, 3, Duration.ofHours(25));
+
+        snapshotStore.expire(Duration.ofDays(1));
+
+        assertThat(indexes(snapshotStore)).containsExactly(2L, 3L);
+    }
+
+    @Test
+    void shouldEvictTheOldestButNeitherTheFreshNorTheLatestWhenSpaceIsNeeded() throws Exception {
+        ReceivedSnapshots snapshotStore =
+                new ReceivedSnapshots(new FileSnapshotStore(folder, 400), new RecordingCallback());
+        leave(snapshotStore, 1, Duration.ofHours(1));
+        leave(snapshotStore, 2, Duration.ofHours(2));
+        leave(snapshotStore, 3, Duration.ZERO);
+        leave(snapshotStore, 4, Duration.ofHours(3));
+
+        assertThat(snapshotStore.evictableBytes()).isEqualTo(200);
+        snapshotStore.evict(100);
+        assertThat(indexes(snapshotStore)).containsExactly(1L, 3L, 4L);
+        snapshotStore.evict(400);
+        assertThat(indexes(snapshotStore)).containsExactly(3L, 4L);
+    }
+
+    @Test
+    void shouldEvictWhenAStreamFindsTheQuotaUsedUp() throws Exception {
+        ReceivedSnapshots snapshotStore =
+                new ReceivedSnapshots(new FileSnapshotStore(folder, 200), new RecordingCallback());
+        leave(snapshotStore, 1, Duration.ofHours(2));
+        leave(snapshotStore, 2, Duration.ofHours(1));
+
+        snapshotStore.receive(snapshot(0xa, 3), snapshotData());
+
+        assertThat(indexes(snapshotStore)).containsExactly(2L, 3L);
     }
 
     private static Message snapshot(long from, long index) {

@@ -41,6 +41,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,9 +87,15 @@ class SnapshotsApiIT {
                 folder,
                 2);
         Outgoing outgoing = new Outgoing(A, peers, doing(StreamControl.class), events, new Tap(), 64 << 20);
-        ReceivedSnapshots snapshotStore =
-                new ReceivedSnapshots(new FileSnapshotStore(folder.resolve("databases")), doing(RaftCallback.class));
-        api = new SnapshotsApi(transport, outgoing, events, snapshotStore);
+        FileSnapshotStore files = new FileSnapshotStore(folder.resolve("databases"));
+        api = new SnapshotsApi(
+                transport,
+                outgoing,
+                new SnapshotEvents(events),
+                new ReceivedSnapshots(files, doing(RaftCallback.class)),
+                Duration.ofDays(1),
+                new SpoolFolder(files),
+                new SourceFolder(Optional.empty()));
         server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
         server.start();
     }
@@ -141,6 +148,10 @@ class SnapshotsApiIT {
     }
 
     private int post() throws Exception {
+        return post("");
+    }
+
+    private int post(String query) throws Exception {
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgSnap)
                 .setFrom(A.value())
@@ -154,7 +165,7 @@ class SnapshotsApiIT {
                 .put(message)
                 .array();
         return http.send(
-                        HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH))
+                        HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + query))
                                 .header("Content-Type", "application/octet-stream")
                                 .POST(BodyPublishers.ofByteArray(body))
                                 .build(),
@@ -186,6 +197,13 @@ class SnapshotsApiIT {
         };
 
         assertNoPlaceIsLost();
+    }
+
+    @Test
+    void shouldReadNoFileAndHaveItsPlaceBackWhenNoFolderIsConfigured() throws Exception {
+        for (int i = 0; i <= SnapshotsApi.MAX_SENDING; i++) {
+            assertThat(post("?file=a.db")).isEqualTo(403);
+        }
     }
 
     @Test

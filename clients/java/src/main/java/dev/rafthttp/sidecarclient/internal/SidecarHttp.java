@@ -171,6 +171,20 @@ public final class SidecarHttp implements AutoCloseable {
         return response.getContentAsString();
     }
 
+    /**
+     * Sends a {@code PUT} with JSON, and waits for the response, for at most 5 s.
+     *
+     * @throws IOException if there is no response, or its status is not 2xx
+     */
+    public void put(String path, String json) throws IOException, InterruptedException {
+        Request request = request(HttpMethod.PUT, path)
+                .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8)));
+        ContentResponse response = whole(request, RESPONSE_SECONDS);
+        if (!HttpStatus.isSuccess(response.getStatus())) {
+            throw refused(response.getStatus(), response.getContentAsString());
+        }
+    }
+
     private static void awaitHeaders(InputStreamResponseListener response, InputStream body)
             throws IOException, InterruptedException {
         try {

@@ -1,0 +1,185 @@
+package dev.rafthttp.sidecar.snapshots;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.sidecar.messages.NodeEvents;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Tells the node how far snapshots have come, in both directions. Any thread; no method blocks. */
+public final class SnapshotEvents implements TransportListener {
+    private final NodeEvents events;
+
+    /** In the order in which they are sent. */
+    private final Collection<Sending> sending = new ConcurrentLinkedQueue<>();
+
+    public SnapshotEvents(NodeEvents events) {
+        this.events = events;
+    }
+
+    @Override
+    public PeerListener forPeer(MemberId peer) {
+        return new PeerListener() {
+            private volatile @Nullable Supplier<PeerStatus> status;
+
+            @Override
+            public void started(Supplier<PeerStatus> given) {
+                status = given;
+            }
+
+            @Override
+            public void snapshotProgress(SnapshotProgress progress) {
+                String id = id(peer, progress.term(), progress.index());
+                if (progress.outbound()) {
+                    sending.stream()
+                            .filter(each -> each.id.equals(id))
+                            .findFirst()
+                            .ifPresent(each -> each.moved(progress));
+                } else {
+                    events.snapshotReceiving(peer, running(id, peer, progress, progress.totalBytes()));
+                }
+            }
+
+            /** At once, so that the last event has all retries. */
+            @Override
+            public void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
+                Supplier<PeerStatus> known = status;
+                if (known != null && direction == Direction.OUTBOUND) {
+                    known.get().snapshots().stream()
+                            .filter(each -> each.outbound() && each.retries().containsKey(reason))
+                            .forEach(this::snapshotProgress);
+                }
+            }
+        };
+    }
+
+    private static String id(MemberId peer, long term, long index) {
+        return peer + "-" + Long.toUnsignedString(term) + "-" + Long.toUnsignedString(index);
+    }
+
+    /** The fields that all these events have. */
+    private static JsonObject counts(String id, MemberId peer, SnapshotProgress progress, OptionalLong total) {
+        JsonObject data = SnapshotsApi.id(id);
+        data.addProperty("peer", peer.toString());
+        data.addProperty("bytes", Math.min(progress.bytes(), total.orElse(Long.MAX_VALUE)));
+        total.ifPresent(bytes -> data.addProperty("totalBytes", bytes));
+        JsonObject retries = new JsonObject();
+        progress.retries().forEach((reason, count) -> retries.addProperty(reason.label(), count));
+        data.add("retries", retries);
+        progress.lastError().ifPresent(error -> data.addProperty("lastError", error));
+        return data;
+    }
+
+    private static JsonObject running(String id, MemberId peer, SnapshotProgress progress, OptionalLong total) {
+        JsonObject data = counts(id, peer, progress, total);
+        data.addProperty("phase", progress.state().label());
+        data.addProperty("bytesPerSecond", progress.bytesPerSecond());
+        if (total.isPresent() && progress.bytesPerSecond() > 0) {
+            long left = Math.max(0, total.getAsLong() - progress.bytes());
+            data.addProperty("remainingSeconds", Math.round(1e3 * left / progress.bytesPerSecond()) / 1e3);
+        }
+        return data;
+    }
+
+    /**
+     * The node has posted a snapshot.
+     *
+     * @param dataBytes -1 if unknown
+     */
+    Sending begin(Message message, long dataBytes) {
+        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+        SnapshotProgress queued = new SnapshotProgress(
+                true,
+                metadata.getTerm(),
+                metadata.getIndex(),
+                SnapshotProgress.State.QUEUED,
+                0,
+                dataBytes < 0 ? OptionalLong.empty() : OptionalLong.of(dataBytes),
+                0,
+                Map.of(),
+                Optional.empty());
+        Sending begun = new Sending(new MemberId(message.getTo()), queued);
+        begun.moved(queued);
+        sending.add(begun);
+        return begun;
+    }
+
+    /** The events of one snapshot of the node. Guarded by its own lock, so that no progress follows the end. */
+    final class Sending {
+        private final String id;
+        private final MemberId peer;
+
+        /** Of the snapshot data alone. The transport also counts the message. */
+        private OptionalLong total;
+
+        private SnapshotProgress last;
+        private boolean isOver;
+
+        private Sending(MemberId peer, SnapshotProgress queued) {
+            this.peer = peer;
+            id = SnapshotEvents.id(peer, queued.term(), queued.index());
+            total = queued.totalBytes();
+            last = queued;
+        }
+
+        String id() {
+            return id;
+        }
+
+        private synchronized void moved(SnapshotProgress progress) {
+            if (!isOver) {
+                last = progress;
+                JsonObject data = running(id, peer, progress, total);
+                data.addProperty("state", "sending");
+                events.snapshotSending(id, data);
+            }
+        }
+
+        /** The post has been read to its end. */
+        synchronized void setTotal(long dataBytes) {
+            total = OptionalLong.of(dataBytes);
+        }
+
+        synchronized void finished() {
+            JsonObject data = counts(id, peer, last, total);
+            total.ifPresent(bytes -> data.addProperty("bytes", bytes));
+            end("finished", data);
+        }
+
+        synchronized void failed(String reason) {
+            JsonObject data = counts(id, peer, last, total);
+            data.addProperty("error", reason);
+            end("failed", data);
+        }
+
+        /** Also reports the failure to Raft, in place of the transport. */
+        synchronized void givenUp(String reason) {
+            if (!isOver) {
+                events.snapshot(peer, SnapshotStatus.FAILURE);
+                failed(reason);
+            }
+        }
+
+        private void end(String state, JsonObject data) {
+            if (!isOver) {
+                isOver = true;
+                sending.remove(this);
+                data.addProperty("state", state);
+                events.snapshotEnded(id, data);
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.rafthttp.sidecar.snapshots;
+
+import dev.rafthttp.admin.http.RefusedRequestException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Opens the files that the node names as snapshot data: regular files that are directly in one folder. Any thread. */
+public final class SourceFolder {
+    /** The option that names the folder. Errors quote it. */
+    public static final String OPTION = "--snapshot-source-dir";
+
+    /** Without a separator, no link on the way can lead elsewhere. */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
+
+    /** To close this file would release the sidecar's lock on the folder, if it has one. */
+    private static final String LOCK = "rafthttp.lock";
+
+    private final Optional<Path> folder;
+
+    /** @param folder empty if the node may name no files */
+    public SourceFolder(Optional<Path> folder) {
+        this.folder = folder;
+    }
+
+    /** @throws IllegalArgumentException if the name is not that of such a file, or the file cannot be read */
+    FileChannel open(String name) {
+        Path from = folder.orElseThrow(
+                () -> RefusedRequestException.forbidden("no files are read: expected a start with " + OPTION));
+        if (!NAME.matcher(name).matches() || name.equalsIgnoreCase(LOCK)) {
+            throw new IllegalArgumentException("file \"" + name + "\": expected the name of a file in " + OPTION
+                    + ", of letters, digits, _, . and -, that begins with neither . nor -");
+        }
+        Path file = from.resolve(name);
+        if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new IllegalArgumentException(
+                    "file \"" + name + "\": expected a regular file in " + from + ", and no link, pipe or device");
+        }
+        try {
+            return FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
+        } catch (IOException e) {
+            throw new IllegalArgumentException("file \"" + name + "\": expected one that can be read, but " + e, e);
+        }
+    }
+}
