@@ -27,6 +27,8 @@ import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
+import dev.rafthttp.spi.FileSnapshotStore;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -88,7 +90,14 @@ public final class Relay implements Service {
         threads.setDaemon(true);
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         proxies = new MemberProxies(
-                options.topology(), traffic, log, threads, options.shutdownGrace(), options.limits(), faults);
+                options.topology(),
+                traffic,
+                log,
+                threads,
+                options.shutdownGrace(),
+                options.limits(),
+                faults,
+                uploads());
         membership = read(names);
         MetricsApi metricsApi = new MetricsApi(metrics, safety.metrics(RelayMetrics.of(membership, traffic, proxies)));
         history = metricsApi.history(SHOWN);
@@ -101,6 +110,7 @@ public final class Relay implements Service {
                 traffic.tap(),
                 safety,
                 new FaultsApi(faults, membership::named),
+                proxies::uplinks,
                 metricsApi,
                 health,
                 Json.version(MemberProxy.config(
@@ -113,6 +123,23 @@ public final class Relay implements Service {
                         options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH),
                 options.limits().apiConnections(),
                 traffic::exchangeFailed);
+    }
+
+    /** The folder for the uploads of other relays, if there are any and the quota is not 0. */
+    private Optional<FileSnapshotStore> uploads() {
+        long quota = options.limits().snapshotBytes();
+        if (options.topology().local().isEmpty() || quota == 0) {
+            return Optional.empty();
+        }
+        try {
+            // The state folder is writable in every deployment, also where the rest of the file system is not.
+            Path usual = folders.take(Folders.STATE_DIR, options.stateDir()).resolve("snapshots");
+            return Optional.of(new FileSnapshotStore(
+                    folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir().orElse(usual)), quota));
+        } catch (RuntimeException e) {
+            folders.close();
+            throw e;
+        }
     }
 
     private Membership read(LogNames names) {

@@ -2,12 +2,14 @@ package dev.rafthttp.relay;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.MemberResource;
 import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
@@ -16,6 +18,7 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -23,7 +26,7 @@ import org.eclipse.jetty.util.Callback;
 
 /**
  * The relay's HTTP API: {@code GET /v1/status}, {@code GET /v1/events}, {@code GET /v1/tap}, {@code /v1/safety},
- * {@code /v1/faults}, {@code GET /v1/members}, {@code PUT} and {@code DELETE /v1/members/HEX}, {@code GET /metrics},
+ * {@code /v1/faults}, {@code /v1/snapshot-rate}, {@code GET /v1/members}, {@code PUT} and {@code DELETE /v1/members/HEX}, {@code GET /metrics},
  * {@code /version}, {@code /healthz} and {@code /readyz}.
  */
 final class RelayApi extends Handler.Abstract {
@@ -36,6 +39,7 @@ final class RelayApi extends Handler.Abstract {
     private final Tap tap;
     private final SafetyWatch safety;
     private final FaultsApi faults;
+    private final Supplier<Optional<RaftTransport>> uplinks;
     private final MetricsApi metrics;
     private final Health health;
     private final Object version;
@@ -43,7 +47,10 @@ final class RelayApi extends Handler.Abstract {
 
     private record Members(List<MemberDocument> members) {}
 
-    /** @param version the response to {@code GET /version} */
+    /**
+     * @param uplinks gives the transport that sends snapshots over the uplinks, if there is one
+     * @param version the response to {@code GET /version}
+     */
     RelayApi(
             Topology topology,
             Membership membership,
@@ -52,6 +59,7 @@ final class RelayApi extends Handler.Abstract {
             Tap tap,
             SafetyWatch safety,
             FaultsApi faults,
+            Supplier<Optional<RaftTransport>> uplinks,
             MetricsApi metrics,
             Health health,
             Object version) {
@@ -62,6 +70,7 @@ final class RelayApi extends Handler.Abstract {
         this.tap = tap;
         this.safety = safety;
         this.faults = faults;
+        this.uplinks = uplinks;
         this.metrics = metrics;
         this.health = health;
         this.version = version;
@@ -79,6 +88,12 @@ final class RelayApi extends Handler.Abstract {
             case EventsApi.PATH -> events.handle(request, response, callback);
             case Tap.PATH -> tap.handle(request, response, callback);
             case FaultsApi.PATH -> faults.handle(request, response, callback);
+            case SnapshotRateApi.PATH -> {
+                Optional<SnapshotRateApi> rate =
+                        uplinks.get().map(sender -> new SnapshotRateApi(sender::snapshotRate, sender::setSnapshotRate));
+                rate.ifPresent(api -> api.handle(request, response, callback));
+                return rate.isPresent();
+            }
             case SafetyWatch.PATH -> safety.handle(request, response, callback);
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case Protocol.VERSION_PATH -> Json.get(request, response, callback, version);

@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param nodeTls TLS of the API; empty if it is not used
  * @param shutdownGrace how long the relay may take to stop
  * @param stateDir the folder for members that were added and removed at run time
+ * @param snapshotDir the folder for the uploads of other relays; empty: {@code snapshots} in the former
  * @param limits what messages and senders may take
  * @param experiment what the relay does for experiments
  * @param script when to make which faults; empty if there is no script
@@ -34,6 +35,33 @@ public record RelayOptions(
         Optional<PeerTls> nodeTls,
         Duration shutdownGrace,
         Path stateDir,
+        Optional<Path> snapshotDir,
         Limits limits,
         Experiment experiment,
-        Optional<FaultScript> script) {}
+        Optional<FaultScript> script) {
+    /** Options with the usual folder for uploads. */
+    public RelayOptions(
+            Topology topology,
+            List<RelayMember> members,
+            URI listenNode,
+            Optional<TokenFile> token,
+            Optional<PeerTls> nodeTls,
+            Duration shutdownGrace,
+            Path stateDir,
+            Limits limits,
+            Experiment experiment,
+            Optional<FaultScript> script) {
+        this(
+                topology,
+                members,
+                listenNode,
+                token,
+                nodeTls,
+                shutdownGrace,
+                stateDir,
+                Optional.empty(),
+                limits,
+                experiment,
+                script);
+    }
+}

@@ -42,6 +42,7 @@ class MembershipTest {
             new QueuedThreadPool(),
             Duration.ofSeconds(2),
             Limits.OF_JVM,
+            Optional.empty(),
             Optional.empty());
 
     private final LogNames names = new LogNames();

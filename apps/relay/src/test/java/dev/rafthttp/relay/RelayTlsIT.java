@@ -197,6 +197,42 @@ class RelayTlsIT {
         assertThat(impersonatedAtB()).isEqualTo(2);
     }
 
+    @Test
+    void shouldRefuseAnUploadWhenItsSenderHasTheCertificateOfAnotherMember() throws Exception {
+        URI uplink = secureUrl();
+        PeerTls tls = ca.mutual(folder, "beside", "127.0.0.1").boundBy(MemberBinding.BY_HOST);
+        RelayOptions besideB = Relays.options(
+                new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
+                Limits.OF_JVM,
+                Experiment.NONE,
+                Relays.member(Relays.A, secureUrl(), secureUrl()),
+                Relays.member(Relays.B, frontendOfB, secureUrl()));
+        HttpRequest offer = HttpRequest.newBuilder(uplink.resolve("/raft/snapshot/uploads"))
+                .headers(
+                        "X-Server-From",
+                        "a",
+                        "X-Raft-To",
+                        "b",
+                        "X-Etcd-Cluster-ID",
+                        "cafe",
+                        "X-Server-Version",
+                        "3.6.0")
+                .POST(BodyPublishers.noBody())
+                .build();
+        try (Relay beside = new Relay(new LogNames(), besideB)) {
+            beside.start();
+
+            HttpResponse<String> response = HttpClient.newBuilder()
+                    .sslContext(TlsMaterial.load(ca.mutual(folder, "other", "192.0.2.9"))
+                            .newContext())
+                    .build()
+                    .send(offer, BodyHandlers.ofString());
+
+            assertThat(response.statusCode()).isEqualTo(412);
+            assertThat(response.body()).startsWith("certificate of another member");
+        }
+    }
+
     /** How many requests came to the frontend of b in the name of a, without its certificate. */
     private long impersonatedAtB() throws Exception {
         String status = HttpClient.newHttpClient()

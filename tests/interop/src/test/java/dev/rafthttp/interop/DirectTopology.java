@@ -5,7 +5,7 @@ import java.net.URI;
 import java.util.List;
 
 /** Members that reach each other where they listen. */
-final class DirectTopology implements Topology {
+class DirectTopology implements Topology {
     @Override
     public MemberUrls place(String name) {
         URI peer = FreeUrls.next();

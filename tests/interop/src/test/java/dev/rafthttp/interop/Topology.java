@@ -1,5 +1,6 @@
 package dev.rafthttp.interop;
 
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -12,6 +13,26 @@ interface Topology extends AutoCloseable {
             @Override
             Topology open(String token, Path folder) {
                 return new DirectTopology();
+            }
+        },
+        /** The same, with each member on a host of its own. */
+        DIRECT_ON_HOSTS {
+            @Override
+            Topology open(String token, Path folder) {
+                Namespaces namespaces = new Namespaces();
+                return new DirectTopology() {
+                    @Override
+                    public MemberUrls place(String name) {
+                        Host host = namespaces.host(name);
+                        URI peer = URI.create("http://" + host.address() + ":2380");
+                        return new MemberUrls(name, host, peer, peer, URI.create("http://" + host.address() + ":2379"));
+                    }
+
+                    @Override
+                    public void close() {
+                        namespaces.close();
+                    }
+                };
             }
         },
         /** One relay in front of all members, which only passes on. */

@@ -2,12 +2,14 @@ package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -24,7 +26,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.eclipse.jetty.client.ContentSourceRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
@@ -46,7 +50,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Passes a member proxy's requests, except the streams, on to the next hop, and the responses back; bodies pass as they arrive. It reads
- * {@code POST /raft} and the headers of snapshots, to check and count the messages.
+ * {@code POST /raft} and the headers of snapshots, to check and count the messages. A snapshot for an uplink goes on as an
+ * {@link UploadedPost}.
  *
  * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not answer, the sender's connection is
  * closed, as on a direct link: etcd would take a 502 for the member's own response.
@@ -79,6 +84,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private final QueuedThreadPool threads;
     private final String relay;
     private final PostInspector posts;
+    private final PeerRegistry senders;
+    private final Optional<Uplink> uplink;
     private final PeerPaths paths;
     private final Supplier<ClusterCheck> cluster;
     private final int maxAnonymous;
@@ -97,6 +104,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * @param maxAnonymous how many requests that name no sender may be under way
      * @param threads shared, and neither started nor stopped here
      * @param relay the name of this run in {@code Via}
+     * @param senders the peers of the member proxy, at which forwarded snapshots are shown
+     * @param uplink empty if the next hop is the member itself
      * @param tls with next hops; empty: none
      * @param forwardProxy on the way to the next hop; empty: none
      */
@@ -109,6 +118,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
             QueuedThreadPool threads,
             String relay,
             PostInspector posts,
+            PeerRegistry senders,
+            Optional<Uplink> uplink,
             Optional<TlsReloader> tls,
             Optional<URI> forwardProxy) {
         super(request -> HttpURI.build(nextHop.get().resolve("/").toString())
@@ -119,6 +130,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
         this.threads = threads;
         this.relay = relay;
         this.posts = posts;
+        this.senders = senders;
+        this.uplink = uplink;
         this.connections = ClientTls.transport(tls);
         ClientTls.limitAge(
                 connections,
@@ -173,7 +186,16 @@ public final class Forwarder extends ProxyHandler.Reverse {
                     whole -> super.handle(new RelayedRequest(whole), response, callback));
             return true;
         }
-        return super.handle(new RelayedRequest(request), response, callback);
+        RelayedRequest relayed = new RelayedRequest(request);
+        if (route.kind() == Route.Kind.SNAPSHOT
+                && uplink.isPresent()
+                && PostInspector.named(request).equals(uplink.map(Uplink::sender))) {
+            Consumer<Throwable> hangUp = failure ->
+                    hangUp(relayed, callback, "POST", Protocol.SNAPSHOT_PATH + " for member " + member, failure);
+            new UploadedPost(relayed, response, callback, posts, uplink.get(), hangUp).start();
+            return true;
+        }
+        return super.handle(relayed, response, callback);
     }
 
     @Override
@@ -183,6 +205,11 @@ public final class Forwarder extends ProxyHandler.Reverse {
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 // Jetty has a connection then, and writes next.
                 .onRequestBegin(begun -> posts.begun(request));
+        if (paths.routeOf(request).kind() == Route.Kind.SNAPSHOT) {
+            PostInspector.named(request)
+                    .flatMap(senders::find)
+                    .ifPresent(sender -> new ForwardedSnapshot(request, sender).follow(onward));
+        }
         if (paths.routeOf(request).isPost()) {
             return AnyHostClient.closingOnRefusal(onward);
         }
@@ -235,7 +262,8 @@ public final class Forwarder extends ProxyHandler.Reverse {
     protected org.eclipse.jetty.client.Request.Content newProxyToServerRequestContent(
             Request request, Response response, org.eclipse.jetty.client.Request onward) {
         return paths.routeOf(request).kind() == Route.Kind.SNAPSHOT
-                ? posts.peek(request)
+                ? new ContentSourceRequestContent(
+                        posts.peek(request), request.getHeaders().get(HttpHeader.CONTENT_TYPE))
                 : super.newProxyToServerRequestContent(request, response, onward);
     }
 
@@ -435,25 +463,28 @@ public final class Forwarder extends ProxyHandler.Reverse {
             Response response,
             Callback callback,
             Throwable failure) {
-        if (posts.respondIfRefused(request, response, callback)) {
-            return;
+        if (!posts.respondIfRefused(request, response, callback)) {
+            hangUp((RelayedRequest) request, callback, onward.getMethod(), String.valueOf(onward.getURI()), failure);
         }
-        ((RelayedRequest) request).abandon();
+    }
+
+    private void hangUp(RelayedRequest request, Callback callback, String method, String target, Throwable failure) {
+        request.abandon();
         posts.failed(request);
-        log(onward, failure);
+        log(method, target, failure);
         request.getConnectionMetaData().getConnection().getEndPoint().close(failure);
         // Already logged. Jetty would log a stack trace for each of the many requests to a member that is away.
         callback.failed(new QuietException.Exception(failure));
     }
 
-    private void log(org.eclipse.jetty.client.Request onward, Throwable failure) {
+    private void log(String method, String target, Throwable failure) {
         long suppressed = failures.acquire();
         if (suppressed >= 0) {
             LOG.warn(
                     "no response to {} {}, whose sender's connection is closed: {}; {} more since the last such line",
-                    onward.getMethod(),
-                    onward.getURI(),
-                    Failures.brief(failure),
+                    method,
+                    target,
+                    failure instanceof RaftTransportException ? failure.getMessage() : Failures.brief(failure),
                     suppressed);
         }
     }

@@ -44,9 +44,10 @@ public final class PeerPaths {
             new Rule("POST", "/leases/internal", Route.Kind.PEER_API));
 
     /** Only the paths of etcd. */
-    public static final PeerPaths ETCD = new PeerPaths(List.of());
+    public static final PeerPaths ETCD = new PeerPaths(List.of(), false);
 
     private final List<Rule> further;
+    private final boolean takesUploads;
 
     /** @param path with {@code /*} at its end for all paths below */
     private record Rule(String method, String path, Route.Kind kind) {
@@ -55,8 +56,14 @@ public final class PeerPaths {
         }
     }
 
-    private PeerPaths(List<Rule> further) {
+    private PeerPaths(List<Rule> further, boolean takesUploads) {
         this.further = further;
+        this.takesUploads = takesUploads;
+    }
+
+    /** A copy that also has the paths of resumable uploads, for the uplink. */
+    public PeerPaths withUploads() {
+        return new PeerPaths(further, true);
     }
 
     /**
@@ -74,7 +81,8 @@ public final class PeerPaths {
         }
         return new PeerPaths(
                 Stream.concat(further.stream(), Stream.of(new Rule(parts.group(1), path, Route.Kind.EXTRA)))
-                        .toList());
+                        .toList(),
+                takesUploads);
     }
 
     /** The route of a request, which is kept with it. */
@@ -100,6 +108,9 @@ public final class PeerPaths {
         }
         if (path.equals(Protocol.STREAM_PATH) || path.startsWith(Protocol.STREAM_PATH + "/")) {
             return new Route(Route.Kind.STREAM, target, Optional.empty());
+        }
+        if (takesUploads && (path.equals(Protocol.UPLOADS_PATH) || path.startsWith(Protocol.UPLOADS_PATH + "/"))) {
+            return new Route(Route.Kind.UPLOAD, target, Optional.empty());
         }
         Optional<Rule> known =
                 OF_ETCD.stream().filter(rule -> rule.covers(path)).findFirst();

@@ -36,7 +36,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.eclipse.jetty.client.ContentSourceRequestContent;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -138,7 +137,7 @@ public final class PostInspector {
         return noSlot.map(why -> new Refused(Refusal.SNAPSHOTS_TOO_MANY, why));
     }
 
-    private static Optional<MemberId> named(Request request) {
+    static Optional<MemberId> named(Request request) {
         return Optional.ofNullable(request.getHeaders().get(Protocol.SERVER_FROM))
                 .flatMap(PostInspector::parse);
     }
@@ -218,7 +217,7 @@ public final class PostInspector {
     }
 
     /** Answers as the member would. */
-    private void take(Response response, Callback callback) {
+    void take(Response response, Callback callback) {
         response.setStatus(HttpStatus.NO_CONTENT_204);
         response.getHeaders().put(Protocol.CLUSTER_ID, cluster.toString());
         callback.succeeded();
@@ -237,7 +236,12 @@ public final class PostInspector {
         log(request, refused);
         Refusal refusal = refused.refusal();
         refused.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
-        refuse(response, RefusedBody.lingering(request, response, callback), refusal.status(), refused.line());
+        refuseBody(request, response, callback, refusal.status(), refused.line());
+    }
+
+    /** The same for a refusal of the next hop, which is not logged. */
+    void refuseBody(Request request, Response response, Callback callback, int status, String line) {
+        refuse(response, RefusedBody.lingering(request, response, callback), status, line);
     }
 
     private void log(Request request, Refused refused) {
@@ -293,17 +297,24 @@ public final class PostInspector {
     }
 
     /** A snapshot's body, whose message is inspected while the body passes. */
-    ContentSourceRequestContent peek(Request request) {
+    SnapshotHeader peek(Request request) {
         MemoryBudget.Charge charge = charge(request);
-        return new ContentSourceRequestContent(
-                new SnapshotHeader(
-                        request,
-                        maxMessageBytes,
-                        charge,
-                        new MinDataRate(access, System::nanoTime),
-                        header -> passes(request, header, charge),
-                        refused -> notInspected(request, refused)),
-                request.getHeaders().get(HttpHeader.CONTENT_TYPE));
+        return peek(request, charge, charge);
+    }
+
+    /** The same for an upload, which keeps the message until the request ends. */
+    SnapshotHeader peekForUpload(Request request) {
+        return peek(request, charge(request), charge(request));
+    }
+
+    private SnapshotHeader peek(Request request, MemoryBudget.Charge bytes, MemoryBudget.Charge decoded) {
+        return new SnapshotHeader(
+                request,
+                maxMessageBytes,
+                bytes,
+                new MinDataRate(access, System::nanoTime),
+                header -> passes(request, header, decoded),
+                refused -> notInspected(request, refused));
     }
 
     /** Whether a snapshot may pass. One that is lost on purpose may not, and its sender gets no response. */
@@ -390,7 +401,7 @@ public final class PostInspector {
             request.setAttribute(TAKEN, true);
             return null;
         }
-        new CountedMessage(counts, message.getType()).keepWith(request);
+        new CountedMessage(counts, message).keepWith(request);
         return null;
     }
 

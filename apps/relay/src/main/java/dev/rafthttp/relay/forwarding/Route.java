@@ -18,6 +18,8 @@ public record Route(Kind kind, String target, Optional<Refused> refused) {
         MESSAGE,
         /** The same, with snapshot data behind the message. */
         SNAPSHOT,
+        /** A request of a resumable upload from another relay. Served by the relay itself. */
+        UPLOAD,
         /** What else members ask each other, with a small body or none. It names no sender. */
         PEER_API,
         /** Forwarded because an option says so. */

@@ -129,6 +129,11 @@ final class SnapshotHeader implements Content.Source {
         }
     }
 
+    /** Where the snapshot data begins in the body, once the message has passed. */
+    long dataOffset() {
+        return Long.BYTES + length.getLong(0);
+    }
+
     private void refuse(Refusal refusal, String why) {
         end(false);
         broken.accept(new Refused(refusal, why));

@@ -2,7 +2,9 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.LogLimiter;
+import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -18,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * and would circle without end. The options are checked for that, but an address translation, or a name that
  * changes, shows only here.
  *
- * <p>Every request that is passed on names the relay in {@code Via}, as RFC 9110 asks of a proxy. Streams
+ * <p>Every request that is passed on names the relay in {@code Via}, as RFC 9110 asks of a proxy. A snapshot that a
+ * transport sends has the ID of that transport instead. Streams
  * need no mark: a stream that comes back, directly or through another relay, asks for a link that is attached
  * or waits already, and ends.
  */
@@ -27,23 +30,33 @@ final class LoopGuard extends Handler.Wrapper {
 
     private final LogLimiter refusals = new LogLimiter(System::nanoTime);
     private final String relay;
+    private final Predicate<String> isOwnInstance;
     private final MemberId proxied;
 
     /**
      * @param relay this run's name in {@code Via}
+     * @param isOwnInstance whether an ID is that of one of this relay's transports
      * @param proxied the member at whose frontend it is
      */
-    LoopGuard(String relay, MemberId proxied, Handler frontend) {
+    LoopGuard(String relay, Predicate<String> isOwnInstance, MemberId proxied, Handler frontend) {
         super(frontend);
         this.relay = relay;
+        this.isOwnInstance = isOwnInstance;
         this.proxied = proxied;
+    }
+
+    private boolean isOwnSnapshot(Request request) {
+        String instance = request.getHeaders().get(Protocol.INSTANCE);
+        return instance != null
+                && String.valueOf(request.getHttpURI().getPath()).startsWith(Protocol.SNAPSHOT_PATH)
+                && isOwnInstance.test(instance);
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         boolean isOurs =
                 request.getHeaders().getValuesList(HttpHeader.VIA).stream().anyMatch(via -> via.contains(relay));
-        if (!isOurs) {
+        if (!isOurs && !isOwnSnapshot(request)) {
             return super.handle(request, response, callback);
         }
         long suppressed = refusals.acquire();

@@ -2,22 +2,35 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.snapshot.UploadRefusedException;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.faults.RelayFaults;
+import dev.rafthttp.relay.forwarding.Uplink;
 import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -66,12 +79,14 @@ public final class MemberProxies implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
+    private final Optional<FileSnapshotStore> uploads;
 
     /**
      * @param log receives the events
      * @param grace how long closing may take
      * @param limits for messages and senders. All member proxies share one part of the heap
      * @param faults made in the messages; empty: none, and messages pass without any question
+     * @param uploads the folder for the uploads of other relays; empty: none are taken
      */
     public MemberProxies(
             Topology topology,
@@ -80,13 +95,15 @@ public final class MemberProxies implements AutoCloseable {
             QueuedThreadPool threads,
             Duration grace,
             Limits limits,
-            Optional<FaultInjector> faults) {
+            Optional<FaultInjector> faults,
+            Optional<FileSnapshotStore> uploads) {
         this.topology = topology;
         this.traffic = traffic;
         this.threads = threads;
         this.grace = grace;
         this.limits = limits;
         this.faults = faults;
+        this.uploads = uploads;
         this.received = new MemoryBudget(limits.heap().receiveBytes());
         this.timer = Executors.newSingleThreadScheduledExecutor(MemberProxies::timerThread);
         this.events = new RelayEvents(log, topology, (task, millis) -> schedule(Duration.ofMillis(millis), task));
@@ -141,6 +158,14 @@ public final class MemberProxies implements AutoCloseable {
                 traffic,
                 crossing,
                 crossing.postFaults,
+                new MemberProxy.Snapshots(
+                        topology.local()
+                                .filter(local -> !local.equals(member.id()))
+                                .map(LocalUplink::new),
+                        uploads.filter(folder -> topology.isLocal(member.id())),
+                        crossing,
+                        instance ->
+                                all().stream().anyMatch(each -> each.instance().equals(instance))),
                 couplings,
                 events,
                 threads,
@@ -220,6 +245,11 @@ public final class MemberProxies implements AutoCloseable {
         return new ArrayList<>(all.values());
     }
 
+    /** The transport that sends snapshots over the uplinks; empty if the relay is alone, or does not run. */
+    public Optional<RaftTransport> uplinks() {
+        return topology.local().map(proxies::get).map(MemberProxy::transport);
+    }
+
     /** The threads for which traffic waits, by a description. Takes no lock. */
     public Map<String, Executor> threads() {
         Map<String, Executor> all = new LinkedHashMap<>();
@@ -251,8 +281,36 @@ public final class MemberProxies implements AutoCloseable {
         proxies.clear();
     }
 
-    /** Passes messages from the streams of one member proxy to those of another. */
-    private final class Crossing implements RaftCallback {
+    private CompletionStage<Void> sendSnapshot(Message message, MemberId sender, InputStream data, long size) {
+        MemberProxy proxy = proxies.get(sender);
+        if (proxy != null) {
+            return proxy.transport().sendSnapshot(message, data, size);
+        }
+        traffic.of(sender, new MemberId(message.getTo())).dropped(message.getType(), "no_proxy");
+        return SnapshotSender.unsent(
+                data, new PeerUnreachableException("nothing stands for member " + sender + " now"));
+    }
+
+    private final class LocalUplink implements Uplink {
+        private final MemberId local;
+
+        LocalUplink(MemberId local) {
+            this.local = local;
+        }
+
+        @Override
+        public MemberId sender() {
+            return local;
+        }
+
+        @Override
+        public CompletionStage<Void> send(Message message, InputStream data) {
+            return sendSnapshot(message, local, data, -1);
+        }
+    }
+
+    /** Passes what the streams and uploads of one member proxy bring to the transport of another. */
+    private final class Crossing implements RaftCallback, SnapshotReceiver {
         private final MemberId proxied;
         private final LogLimiter malformed = new LogLimiter(System::nanoTime);
         private final LogLimiter snapshots = new LogLimiter(System::nanoTime);
@@ -289,6 +347,31 @@ public final class MemberProxies implements AutoCloseable {
             }
             traffic.tap().saw(message);
             return way.apply(message, sender);
+        }
+
+        /**
+         * Posts a verified upload to the local member. WIRE: etcd ends a body that pauses for 5 s, so nothing is posted while the
+         * uplink still has to bring a part of it.
+         */
+        @Override
+        public CompletionStage<Void> receive(Message snapshot, Path data) throws IOException {
+            // The transport has checked that only a member itself uploads its snapshots.
+            MemberId sender = new MemberId(snapshot.getFrom());
+            if (WireTypes.areWrong(snapshot)) {
+                dropMalformed(snapshot.getType(), sender);
+                throw new UploadRefusedException(Refusal.SNAPSHOT_NO_MESSAGE, "a field has the wrong wire type");
+            }
+            traffic.tap().saw(snapshot);
+            if (postFaults.loses(snapshot, sender)) {
+                throw new IOException("lost on purpose, by " + FaultsApi.PATH);
+            }
+            long size = Files.size(data);
+            return sendSnapshot(snapshot, sender, Files.newInputStream(data), size);
+        }
+
+        @Override
+        public CompletionStage<Void> receive(Message snapshot, InputStream data) {
+            throw new UnsupportedOperationException("a snapshot in one request is forwarded, and not received");
         }
 
         private void dropMalformed(MessageType type, MemberId sender) {
@@ -335,6 +418,7 @@ public final class MemberProxies implements AutoCloseable {
 
         @Override
         public void reportSnapshot(MemberId id, SnapshotStatus status) {
+            traffic.of(proxied, id).snapshotEnded();
             long suppressed = snapshots.acquire();
             if (suppressed >= 0) {
                 LOG.info(

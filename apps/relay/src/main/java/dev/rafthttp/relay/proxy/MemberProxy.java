@@ -2,6 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.Limits;
@@ -20,7 +21,10 @@ import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.PostInspector;
 import dev.rafthttp.relay.forwarding.Route;
+import dev.rafthttp.relay.forwarding.Uplink;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -31,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -39,11 +44,12 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
- * Acts as one member towards the others: a transport for the streams and a forwarder for all other requests, behind one
+ * Acts as one member towards the others: a transport for streams and uploads and a forwarder for all other requests, behind one
  * frontend. Changed by {@link MemberProxies} only, under its lock; messages are sent from any thread.
  */
 public final class MemberProxy implements AutoCloseable {
     private final Topology topology;
+    private final PeerPaths paths;
     private final Couplings couplings;
     private final ListeningTransport transport;
     private final Frontend frontend;
@@ -55,11 +61,25 @@ public final class MemberProxy implements AutoCloseable {
     private volatile RelayMember member;
 
     /**
+     * How snapshots cross uplinks.
+     *
+     * @param uplink takes the local member's snapshots; empty unless the member is behind an uplink
+     * @param folder for the uploads of other relays; empty unless the member is the local one
+     * @param receiver takes those when they are complete
+     * @param isOwnInstance whether an ID is that of one of this relay's transports
+     */
+    record Snapshots(
+            Optional<Uplink> uplink,
+            Optional<FileSnapshotStore> folder,
+            SnapshotReceiver receiver,
+            Predicate<String> isOwnInstance) {}
+
+    /**
      * @param member the member that it proxies
      * @param callback takes the messages that its streams bring
      * @param faults made in what is posted to it
      * @param couplings decide when its streams open and close
-     * @param events are told what its frontend refuses
+     * @param events are told what its frontend refuses, and of its snapshots
      * @param threads shared by all member proxies
      * @param relay the name of this run, for its own requests
      * @param received shared by all member proxies
@@ -70,6 +90,7 @@ public final class MemberProxy implements AutoCloseable {
             Traffic traffic,
             RaftCallback callback,
             PostFaults faults,
+            Snapshots snapshots,
             Couplings couplings,
             RelayEvents events,
             QueuedThreadPool threads,
@@ -81,18 +102,23 @@ public final class MemberProxy implements AutoCloseable {
         this.topology = topology;
         this.couplings = couplings;
         TransportConfig config = config(member, topology, grace, limits);
-        this.transport = ListeningTransport.builder(config, callback)
+        this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
+        ListeningTransport.Builder builder = ListeningTransport.builder(config, callback)
                 .listeners(traffic.streamsOf(member.id()))
+                .listeners(List.of(events.snapshotsOf(member.id())))
                 .coupler(couplings.of(member.id()))
                 .received(received)
-                .build();
-        ServletContextHandler streams = new ServletContextHandler("/");
-        transport.mountStreamsOn(streams);
+                .snapshotReceiver(snapshots.receiver());
+        snapshots.folder().ifPresent(builder::snapshotUploads);
+        this.transport = builder.build();
+        ServletContextHandler servlets = new ServletContextHandler("/");
+        transport.mountStreamsOn(servlets);
+        transport.mountUploadsOn(servlets);
 
         Handler forwarder = new Forwarder(
                 member.id(),
                 () -> this.member.nextHop(),
-                topology.paths(),
+                paths,
                 () -> new ClusterCheck(
                         config.clusterId(),
                         config.minClusterVersion(),
@@ -102,11 +128,13 @@ public final class MemberProxy implements AutoCloseable {
                 relay,
                 new PostInspector(
                         topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, received, faults),
+                transport.registry(),
+                snapshots.uplink(),
                 transport.tls(),
                 topology.forwardProxyTo(member.id()));
-        Handler routed = new Router(topology.paths(), streams, certified(forwarder));
-        Handler guarded = new LoopGuard(relay, member.id(), routed);
-        Handler watched = new RefusalWatch(member.id(), topology.paths(), traffic::isKnown, events, guarded);
+        Handler routed = new Router(paths, servlets, certified(forwarder));
+        Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
+        Handler watched = new RefusalWatch(member.id(), paths, traffic::isKnown, events, guarded);
         Handler whole = new ErrorGuard(traffic::exchangeFailed, watched);
         this.frontend = new Frontend(
                 threads,
@@ -118,29 +146,31 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     private boolean mayBeMember(Request request) {
-        return switch (topology.paths().routeOf(request).kind()) {
-            case STREAM, MESSAGE, SNAPSHOT -> Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
+        return switch (paths.routeOf(request).kind()) {
+            case STREAM, MESSAGE, SNAPSHOT, UPLOAD ->
+                Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
             case PEER_API -> true;
             case EXTRA, REFUSED -> false;
         };
     }
 
-    /** Gives streams to the transport, and all other requests to the forwarder. */
+    /** Gives streams and uploads to the transport, and all other requests to the forwarder. */
     private static final class Router extends Handler.Sequence {
         private final PeerPaths paths;
-        private final Handler streams;
+        private final Handler transport;
         private final Handler others;
 
-        Router(PeerPaths paths, Handler streams, Handler others) {
-            super(streams, others);
+        Router(PeerPaths paths, Handler transport, Handler others) {
+            super(transport, others);
             this.paths = paths;
-            this.streams = streams;
+            this.transport = transport;
             this.others = others;
         }
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            return (paths.routeOf(request).kind() == Route.Kind.STREAM ? streams : others)
+            Route.Kind kind = paths.routeOf(request).kind();
+            return (kind == Route.Kind.STREAM || kind == Route.Kind.UPLOAD ? transport : others)
                     .handle(request, response, callback);
         }
     }
@@ -152,6 +182,11 @@ public final class MemberProxy implements AutoCloseable {
                 .serverVersion(Couplings.UNTOLD)
                 .closeTimeout(grace);
         limits.applyTo(config);
+        if (!topology.isLocal(member.id())) {
+            // The options are for uplinks. This transport posts finished uploads to the local member, whose sync may
+            // take long.
+            config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
+        }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
         topology.forwardProxyFrom(member.id()).ifPresent(config::forwardProxy);
         return config.build();
@@ -228,6 +263,16 @@ public final class MemberProxy implements AutoCloseable {
     /** Sends a message of the member that it proxies. The stage waits for capacity in the lane. */
     CompletionStage<Void> send(Message message) {
         return transport.streams().sendWithBackpressure(message);
+    }
+
+    /** Sends the snapshots of the member that it proxies. */
+    RaftTransport transport() {
+        return transport;
+    }
+
+    /** The ID that the requests of its transport carry. */
+    String instance() {
+        return transport.registry().instance().toString();
     }
 
     /** Opens and closes its streams, each together with its other half. */

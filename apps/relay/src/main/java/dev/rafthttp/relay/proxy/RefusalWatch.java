@@ -49,7 +49,7 @@ final class RefusalWatch extends Handler.Wrapper {
         return switch (route.kind()) {
             case STREAM -> Optional.of(RelayEvents.RequestKind.STREAM);
             case MESSAGE -> Optional.of(RelayEvents.RequestKind.POST);
-            case SNAPSHOT -> Optional.of(RelayEvents.RequestKind.SNAPSHOT);
+            case SNAPSHOT, UPLOAD -> Optional.of(RelayEvents.RequestKind.SNAPSHOT);
             case PEER_API, EXTRA, REFUSED -> Optional.empty();
         };
     }

@@ -2,10 +2,14 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.Repeated;
+import dev.rafthttp.admin.json.SnapshotDocument;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.TransportListener;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -13,8 +17,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The events of a relay: which lanes between which members are attached, which members there are, and what is
- * refused. Events that repeat during an outage are reported at most once per {@link #TOLD_EVERY} and subject, and do
+ * The events of a relay: which lanes between which members are attached, which members there are, how snapshots
+ * go, and what is refused. Events that repeat during an outage are reported at most once per {@link #TOLD_EVERY} and subject, and do
  * not push others out of the log.
  *
  * <p>Any thread; does not block.
@@ -27,6 +31,8 @@ public final class RelayEvents implements Coupling.Listener {
     private final Repeated.Later later;
     private final EventLog.Buffer members;
     private final EventLog.Buffer lanes;
+    private final EventLog.Buffer progress;
+    private final EventLog.Buffer snapshots;
     private final Repeated<Dial, String> dials;
     private final Repeated<Refusal, String> refusals;
 
@@ -40,6 +46,10 @@ public final class RelayEvents implements Coupling.Listener {
     private record LaneDetached(MemberId from, MemberId to, String lane, String reason) {}
 
     private record Delay(MemberId from, MemberId to, double score, long delayNanos, long usualNanos, int lostStreams) {}
+
+    private record Progress(MemberId from, MemberId to, SnapshotDocument snapshot) {}
+
+    private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 
     /** A dial of the relay's: which lane, of which member proxy, to which member's next hop. */
     private record Dial(MemberId member, String nextHop, MemberId proxy, StreamType type) {}
@@ -80,6 +90,8 @@ public final class RelayEvents implements Coupling.Listener {
         this.later = later;
         members = log.keepingAll();
         lanes = log.keepingAll();
+        progress = log.keepingNewest();
+        snapshots = log.keepingAll();
         EventLog.Buffer failures = log.keepingNewest();
         EventLog.Buffer refused = log.keepingNewest();
         dials = new Repeated<>(
@@ -148,6 +160,59 @@ public final class RelayEvents implements Coupling.Listener {
         lanes.add(
                 link.slow() ? "peer-slow" : "peer-recovered",
                 new Delay(from, to, link.score(), link.delayNanos(), link.usualNanos(), link.lostStreams()));
+    }
+
+    /** Tells of the snapshots that a member's proxy sends and receives. */
+    TransportListener snapshotsOf(MemberId proxied) {
+        return new TransportListener() {
+            @Override
+            public PeerListener forPeer(MemberId peer) {
+                return new Snapshots(proxied, peer);
+            }
+        };
+    }
+
+    private final class Snapshots implements PeerListener {
+        private final MemberId proxied;
+        private final MemberId peer;
+
+        Snapshots(MemberId proxied, MemberId peer) {
+            this.proxied = proxied;
+            this.peer = peer;
+        }
+
+        @Override
+        public void snapshotProgress(SnapshotProgress now) {
+            SnapshotDocument snapshot = SnapshotDocument.of(now);
+            progress.add(
+                    "snapshot-transfer",
+                    proxied + " " + snapshot.direction() + " " + peer,
+                    now.outbound() ? new Progress(proxied, peer, snapshot) : new Progress(peer, proxied, snapshot));
+        }
+
+        @Override
+        public void snapshotSent(long bytes, long nanos) {
+            ended(new SnapshotEnded(proxied, peer, "to", true, bytes));
+        }
+
+        @Override
+        public void snapshotSendFailed(long bytes) {
+            ended(new SnapshotEnded(proxied, peer, "to", false, bytes));
+        }
+
+        @Override
+        public void snapshotReceived(long bytes, long nanos) {
+            ended(new SnapshotEnded(peer, proxied, "from", true, bytes));
+        }
+
+        @Override
+        public void snapshotReceiveFailed(long bytes) {
+            ended(new SnapshotEnded(peer, proxied, "from", false, bytes));
+        }
+
+        private void ended(SnapshotEnded data) {
+            snapshots.add("snapshot-ended", data);
+        }
     }
 
     /** A stream that a member proxy dialled at a member's next hop was not accepted. */

@@ -5,6 +5,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -21,6 +22,9 @@ public final class DirectionCounts {
     private final LongAdder inDoubt = new LongAdder();
     private final LongAdder undecodable = new LongAdder();
     private final LongAdder corrupt = new LongAdder();
+
+    /** Snapshots that a transport is sending. They are not out yet, because the receiver may still refuse them. */
+    private final AtomicInteger snapshots = new AtomicInteger();
 
     private record Drop(MessageType type, String reason) {}
 
@@ -43,6 +47,27 @@ public final class DirectionCounts {
     /** They were passed on. */
     public void out(MessageType type, int messages) {
         out[type.getNumber()].add(messages);
+    }
+
+    /** A transport has begun to write a snapshot. */
+    void snapshotBegun() {
+        snapshots.incrementAndGet();
+    }
+
+    /** The receiver has refused such a snapshot, which is counted as dropped. */
+    void snapshotRefused() {
+        takeSnapshot();
+    }
+
+    /** A transport reports the end of a snapshot. It is out if it was begun, and not refused. */
+    public void snapshotEnded() {
+        if (takeSnapshot()) {
+            out(MessageType.MsgSnap, 1);
+        }
+    }
+
+    private boolean takeSnapshot() {
+        return snapshots.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
     }
 
     /** One was given up. */

@@ -122,7 +122,11 @@ public final class Traffic {
 
         @Override
         public void sent(Lane lane, MessageType type, int messages, long bytes) {
-            out.out(type, messages);
+            if (type == MessageType.MsgSnap) {
+                out.snapshotBegun();
+            } else {
+                out.out(type, messages);
+            }
         }
 
         @Override
@@ -132,6 +136,9 @@ public final class Traffic {
                 in.dropped(type, reason.label());
             } else {
                 out.dropped(type, reason.label());
+            }
+            if (type == MessageType.MsgSnap && reason == DropReason.REFUSED) {
+                out.snapshotRefused();
             }
         }
 

@@ -67,6 +67,7 @@ class MemberProxiesTest {
                 threads,
                 Duration.ofSeconds(2),
                 Limits.OF_JVM,
+                Optional.empty(),
                 Optional.empty());
     }
 

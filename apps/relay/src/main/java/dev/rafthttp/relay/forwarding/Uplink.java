@@ -1,0 +1,15 @@
+package dev.rafthttp.relay.forwarding;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import java.io.InputStream;
+import java.util.concurrent.CompletionStage;
+
+/** The way on which the snapshots of the member beside the relay reach another relay as resumable uploads. Any thread. */
+public interface Uplink {
+    /** The member beside the relay. */
+    MemberId sender();
+
+    /** As {@code RaftTransport.sendSnapshot}, for data of unknown size. */
+    CompletionStage<Void> send(Message message, InputStream data);
+}

@@ -1,0 +1,361 @@
+package dev.rafthttp.relay;
+
+import static dev.rafthttp.relay.fixture.Relays.A;
+import static dev.rafthttp.relay.fixture.Relays.B;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.client.PeerManager;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Member b posts a snapshot to member a as etcd does, and it crosses the uplink between their relays as a resumable upload. */
+class UploadIT {
+    private static final Limits LIMITS = Limits.OF_JVM.withPeerTimeout(Duration.ofMinutes(1));
+    private static final Message MESSAGE = Message.newBuilder()
+            .setType(MessageType.MsgSnap)
+            .setFrom(B.value())
+            .setTo(A.value())
+            .setSnapshot(Snapshot.newBuilder()
+                    .setMetadata(SnapshotMetadata.newBuilder().setTerm(6).setIndex(42)))
+            .build();
+    private static final byte[] BODY = body(MESSAGE);
+    private static final int HALF = BODY.length / 2;
+
+    private final URI frontendOfA = Relays.freeUrl();
+    private final URI frontendOfB = Relays.freeUrl();
+    private final URI uplinkOfA = Relays.freeUrl();
+    private final List<AutoCloseable> running = new ArrayList<>();
+    private final List<byte[]> posted = new CopyOnWriteArrayList<>();
+    private final List<Message> tappedAtA = new CopyOnWriteArrayList<>();
+    private final RelayOptions besideB = beside(B, Relays.freeUrl(), LIMITS, uplinkOfA);
+    private volatile int status = 204;
+    private volatile String words = "";
+    private volatile boolean namesCluster = true;
+    private URI targetOfA;
+    private RelayOptions besideA;
+
+    private static byte[] body(Message message) {
+        byte[] data = new byte[3 << 20];
+        new Random(1).nextBytes(data);
+        return ByteBuffer.allocate(Long.BYTES + message.getSerializedSize() + data.length)
+                .putLong(message.getSerializedSize())
+                .put(message.toByteArray())
+                .put(data)
+                .array();
+    }
+
+    @BeforeEach
+    void startMemberA() throws IOException {
+        HttpServer member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        member.createContext("/raft/snapshot", this::take);
+        member.start();
+        running.add(() -> member.stop(0));
+        targetOfA = URI.create("http://127.0.0.1:" + member.getAddress().getPort());
+        besideA = beside(A, uplinkOfA, LIMITS, targetOfA);
+    }
+
+    private void take(HttpExchange exchange) throws IOException {
+        posted.add(exchange.getRequestBody().readAllBytes());
+        if (namesCluster) {
+            exchange.getResponseHeaders().set("X-Etcd-Cluster-ID", "cafe");
+        }
+        exchange.sendResponseHeaders(status, words.isEmpty() ? -1 : words.length());
+        if (!words.isEmpty()) {
+            exchange.getResponseBody().write(words.getBytes(StandardCharsets.US_ASCII));
+        }
+        exchange.close();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
+    }
+
+    private RelayOptions beside(MemberId local, URI uplink, Limits limits, URI toA) {
+        return Relays.options(
+                new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
+                limits,
+                Experiment.NONE.withFaults(),
+                Relays.member(A, frontendOfA, toA),
+                Relays.member(B, frontendOfB, Relays.freeUrl()));
+    }
+
+    private Relay start(RelayOptions options) {
+        Relay relay = new Relay(new LogNames(), options, options.topology().isLocal(A) ? tappedAtA::add : any -> {});
+        running.add(0, relay);
+        relay.start();
+        return relay;
+    }
+
+    private RawConnection post(byte[] body, int bytes) {
+        RawConnection b = RawConnection.to(frontendOfA);
+        running.add(0, b);
+        return b.send(Relays.headOfB("POST /raft/snapshot", body.length)).send(Arrays.copyOf(body, bytes));
+    }
+
+    private RawConnection post() {
+        return post(BODY, BODY.length);
+    }
+
+    private static String get(RelayOptions relay, String path) {
+        try (RawConnection api = RawConnection.to(relay.listenNode())) {
+            return api.send("GET " + path + " HTTP/1.0\n\n").rest();
+        }
+    }
+
+    /** The snapshots in the status of a relay. */
+    private static List<JsonObject> underWay(RelayOptions relay) {
+        return Relays.status(relay).getAsJsonArray("proxies").asList().stream()
+                .flatMap(proxy -> proxy.getAsJsonObject().getAsJsonArray("peers").asList().stream())
+                .flatMap(peer -> peer.getAsJsonObject().getAsJsonArray("snapshots").asList().stream())
+                .map(snapshot -> snapshot.getAsJsonObject())
+                .toList();
+    }
+
+    private static void awaitUnderWay(RelayOptions relay, String direction) {
+        await().untilAsserted(() -> assertThat(underWay(relay)).singleElement().satisfies(snapshot -> {
+            assertThat(snapshot.get("direction").getAsString()).isEqualTo(direction);
+            assertThat(snapshot.get("index").getAsString()).isEqualTo("42");
+            assertThat(snapshot.get("bytes").getAsLong()).isGreaterThan(HALF / 2);
+        }));
+    }
+
+    private static void awaitCounts(Relay relay, long out, Map<String, Long> dropped) {
+        await().untilAsserted(() -> assertThat(relay.traffic().of(B, A).types())
+                .containsExactly(Map.entry(MessageType.MsgSnap, new TypeCounts(1, out, dropped))));
+    }
+
+    private static String awaitEvent(RelayOptions relay, String kind) {
+        try (RawConnection api = RawConnection.to(relay.listenNode())) {
+            api.send("GET /v1/events HTTP/1.0\nLast-Event-ID: 0000000000000000-0-0\n\n");
+            StringBuilder events = new StringBuilder();
+            while (events.indexOf("event: " + kind) < 0 || !events.toString().endsWith("}\n")) {
+                events.append(api.text(1));
+            }
+            return events.substring(events.indexOf("event: " + kind));
+        }
+    }
+
+    @Test
+    void shouldPostTheSameBytesOnceWhenTheReceivingRelayRestartsInTheMiddle() throws IOException {
+        Relay first = start(besideA);
+        Relay sender = start(besideB);
+        RawConnection b = post(BODY, HALF);
+        awaitUnderWay(besideB, "to");
+        awaitUnderWay(besideA, "from");
+        assertThat(awaitEvent(besideB, "snapshot-transfer")).contains("\"from\":\"b\",\"to\":\"a\"");
+        assertThat(get(besideB, "/metrics")).containsPattern("rafthttp_snapshot_transferred_bytes\\{.*} [1-9]");
+        assertThat(posted).isEmpty();
+
+        running.remove(first);
+        first.close();
+        Relay second = start(besideA);
+        b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
+
+        assertThat(b.head()).startsWith("HTTP/1.1 204 ").contains("X-Etcd-Cluster-ID: cafe");
+        assertThat(posted).containsExactly(BODY);
+        assertThat(tappedAtA).containsExactly(MESSAGE);
+        assertThat(awaitEvent(besideB, "snapshot-ended")).contains("\"succeeded\":true");
+        awaitCounts(sender, 1, Map.of());
+        awaitCounts(second, 1, Map.of());
+        try (Stream<Path> files = Files.list(besideA.stateDir().resolve("snapshots"))) {
+            assertThat(files).noneMatch(file -> file.getFileName().toString().startsWith("upload-"));
+        }
+    }
+
+    @Test
+    void shouldForwardOneRequestAndShowItWhenTheReceivingRelayKeepsNothing() {
+        besideA = beside(A, uplinkOfA, LIMITS.withSnapshotBytes(0), targetOfA);
+        start(besideA);
+        start(besideB);
+        RawConnection b = post(BODY, HALF);
+        awaitUnderWay(besideA, "from");
+        b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
+
+        assertThat(b.head()).startsWith("HTTP/1.1 204 ");
+        assertThat(posted).containsExactly(BODY);
+        assertThat(besideA.stateDir().resolve("snapshots")).doesNotExist();
+        await().until(() -> underWay(besideA).isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "403, cannot process message from removed member, true, 403",
+        "403, cannot process message from removed member, false, 500",
+        "403, access denied, true, 500",
+        "412, cluster ID mismatch, true, 412",
+        "500, failed to save KV snapshot (full), true, 500"
+    })
+    void shouldPassTheWordsOnAndMeanRemovalOnlyWhenTheMemberSaysSo(int given, String text, boolean isMember, int seen) {
+        status = given;
+        words = text;
+        namesCluster = isMember;
+        Relay receiver = start(besideA);
+        Relay sender = start(besideB);
+        RawConnection b = post();
+
+        assertThat(b.head()).startsWith("HTTP/1.1 " + seen + " ");
+        b.endOutput();
+        assertThat(b.rest()).contains(text);
+        awaitCounts(sender, 0, Map.of("refused", 1L));
+        awaitCounts(receiver, 0, Map.of("refused", 1L));
+        assertThat(awaitEvent(besideB, "request-refused")).contains("\"request\":\"snapshot\"");
+    }
+
+    @Test
+    void shouldRespond507WhenTheSnapshotExceedsTheQuota() {
+        start(beside(A, uplinkOfA, LIMITS.withSnapshotBytes(1 << 20), targetOfA));
+        start(besideB);
+
+        assertThat(post().head()).startsWith("HTTP/1.1 507 ");
+        assertThat(posted).isEmpty();
+    }
+
+    @Test
+    void shouldHangUpWhenTheOtherRelayIsGone() {
+        Relay sender = start(besideB);
+
+        assertThat(post(BODY, 100).isHungUpOn()).isTrue();
+        awaitCounts(sender, 0, Map.of("unreachable", 1L));
+    }
+
+    @Test
+    void shouldPostNothingWhenTheSenderBreaks() {
+        start(besideA);
+        Relay sender = start(besideB);
+        RawConnection b = post(BODY, HALF);
+        awaitUnderWay(besideB, "to");
+        b.reset();
+
+        awaitCounts(sender, 1, Map.of());
+        assertThat(sender.traffic().of(B, A).inDoubtSum()).isEqualTo(1);
+        assertThat(posted).isEmpty();
+    }
+
+    @Test
+    void shouldUploadNothingWhenTheMessageIsForAnotherMember() {
+        Relay sender = start(besideB);
+
+        assertThat(post(body(MESSAGE.toBuilder().setTo(Relays.C.value()).build()), 100)
+                        .head())
+                .startsWith("HTTP/1.1 412 ");
+        awaitCounts(sender, 0, Map.of("to_mismatch", 1L));
+    }
+
+    @Test
+    void shouldShowNeitherTapNorMemberAnUploadWhenAFieldHasTheWrongWireType() {
+        Relay receiver = start(besideA);
+        PeerManager evil = new PeerManager(
+                LIMITS.applyTo(TransportConfig.builder(B, Relays.CLUSTER)).build(), new RecordingCallback());
+        running.add(0, evil);
+        evil.addPeer(A, List.of(uplinkOfA), Dialect.PUSH);
+        evil.start();
+        Message termAsBytes = MESSAGE.toBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .mergeLengthDelimitedField(Message.TERM_FIELD_NUMBER, ByteString.EMPTY)
+                        .build())
+                .build();
+
+        assertThat(evil.sendSnapshot(termAsBytes, new ByteArrayInputStream(new byte[1]), 1))
+                .failsWithin(Duration.ofMinutes(1))
+                .withThrowableThat()
+                .withMessageContaining("wrong wire type");
+        awaitCounts(receiver, 0, Map.of("malformed", 1L));
+        assertThat(tappedAtA).isEmpty();
+        assertThat(posted).isEmpty();
+    }
+
+    @Test
+    void shouldLoseAnUploadWhenAFaultSaysSo() {
+        Relay receiver = start(besideA);
+        receiver.addFaults(
+                JsonParser.parseString("{\"rules\":[{\"action\":\"drop\"}]}").getAsJsonObject());
+        start(besideB);
+
+        assertThat(post().head()).startsWith("HTTP/1.1 500 ");
+        assertThat(posted).isEmpty();
+    }
+
+    @Test
+    void shouldRespond502WithTheLoopWhenTheUplinkIsTheRelayItself() {
+        URI itself = URI.create("http://localhost:" + frontendOfA.getPort());
+        start(beside(B, Relays.freeUrl(), LIMITS, itself));
+        RawConnection b = post();
+
+        assertThat(b.head()).startsWith("HTTP/1.1 502 ");
+        b.endOutput();
+        assertThat(b.rest()).contains("508", "the relay's next hop is the relay itself");
+    }
+
+    @Test
+    void shouldTakeUploadsOnlyAtTheUplinkAndFromMembers() {
+        start(besideA);
+        String offer = "POST /raft/snapshot/uploads HTTP/1.0\n" + Relays.OF_CLUSTER;
+        try (RawConnection frontend = RawConnection.to(frontendOfB);
+                RawConnection uplink = RawConnection.to(uplinkOfA)) {
+            assertThat(frontend.send(offer + "X-Server-From: a\nX-Raft-To: b\n\n")
+                            .rest())
+                    .contains("404 page not found");
+            assertThat(uplink.send(offer + "X-Server-From: c\nX-Raft-To: a\nX-PeerURLs: http://127.0.0.1:1\n\n")
+                            .rest())
+                    .contains("error sender not found");
+        }
+    }
+
+    @Test
+    void shouldChangeTheRateOfUplinksWhenItIsPut() {
+        start(besideB);
+        String rate = "{\"bytesPerSecond\":50000}";
+        try (RawConnection api = RawConnection.to(besideB.listenNode())) {
+            api.send("PUT /v1/snapshot-rate HTTP/1.0\nContent-Type: application/json\nContent-Length: " + rate.length()
+                    + "\n\n" + rate);
+            assertThat(api.head()).contains(" 200 ");
+        }
+        assertThat(get(besideB, "/v1/snapshot-rate")).contains("50000");
+    }
+}
