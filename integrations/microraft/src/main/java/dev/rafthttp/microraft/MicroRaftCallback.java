@@ -6,8 +6,10 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotReceiver;
 import io.microraft.RaftNode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Receives for MicroRaft: converts raftpb's messages into MicroRaft's, and gives them to the Raft node. Thread-safe.
  */
-public final class MicroRaftCallback implements RaftCallback {
+public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftCallback.class);
 
     private final MemberId member;
@@ -72,6 +74,16 @@ public final class MicroRaftCallback implements RaftCallback {
             node().handle(mapping.read(message));
         }
         return TAKEN;
+    }
+
+    /**
+     * Gives the node a large snapshot chunk, which {@link MicroRaftTransport} sends as snapshot data. MicroRaft stores it.
+     *
+     * @throws IOException if it is corrupt, or larger than a quarter of the heap
+     */
+    @Override
+    public CompletionStage<Void> receive(Message snapshot, InputStream data) throws IOException {
+        return process(ChunkUploads.join(snapshot, data));
     }
 
     /** False, except in a {@link MicroRaftMember}: MicroRaft does not remember the members that have been removed. */

@@ -2,6 +2,7 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
@@ -14,11 +15,18 @@ import io.microraft.persistence.RestoredRaftState;
 import io.microraft.report.RaftNodeReportListener;
 import io.microraft.statemachine.StateMachine;
 import io.microraft.transport.Transport;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One member of a MicroRaft group: a Raft node and its transport. Any thread, except MicroRaft's and the transport's own.
@@ -33,13 +41,17 @@ import org.jspecify.annotations.Nullable;
  * endpoint, with URLs, to {@link RaftNode#changeMembership}. The node of a removed member terminates; its ID is not used again.
  */
 public final class MicroRaftMember implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MicroRaftMember.class);
+
     /** As the transport's default. */
     private static final int MAX_REMOTES = 16;
 
     private final JettyRaftTransport transport;
     private final RaftNode node;
+    private final UploadFolder uploads;
 
-    private MicroRaftMember(JettyRaftTransport transport, RaftNode node) {
+    private MicroRaftMember(JettyRaftTransport transport, RaftNode node, UploadFolder uploads) {
+        this.uploads = uploads;
         this.transport = transport;
         this.node = node;
     }
@@ -88,6 +100,7 @@ public final class MicroRaftMember implements AutoCloseable {
             node.start().join();
         } catch (RuntimeException e) {
             transport.close();
+            uploads.close();
             throw e;
         }
     }
@@ -96,6 +109,7 @@ public final class MicroRaftMember implements AutoCloseable {
     @Override
     public void close() {
         transport.close();
+        uploads.close();
         // For a node that was never started, MicroRaft would start a thread that never ends.
         if (node.getStatus() != RaftNodeStatus.INITIAL) {
             try {
@@ -124,6 +138,7 @@ public final class MicroRaftMember implements AutoCloseable {
         private Consumer<RaftNodeBuilder> raftOptions = options -> {};
         private RaftNodeReportListener listener = report -> {};
         private @Nullable RestoredRaftState restored;
+        private @Nullable Path uploadFolder;
 
         private Builder(ClusterId cluster, MemberEndpoint local, List<RaftEndpoint> initialMembers) {
             this.cluster = cluster;
@@ -157,6 +172,15 @@ public final class MicroRaftMember implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Keeps large snapshot chunks in a folder of this member's own while they arrive. Default: a temporary folder, which
+         * {@link MicroRaftMember#close} deletes.
+         */
+        public Builder uploadFolder(Path folder) {
+            uploadFolder = folder;
+            return this;
+        }
+
         /** Gets MicroRaft's reports, on its thread. */
         public Builder reportListener(RaftNodeReportListener reports) {
             listener = reports;
@@ -176,14 +200,28 @@ public final class MicroRaftMember implements AutoCloseable {
          * Makes the member. Nothing runs before {@link #start}.
          *
          * @throws IllegalArgumentException if an option is invalid
+         * @throws UncheckedIOException if the folder for uploads cannot be made
          */
         public MicroRaftMember build(StateMachine stateMachine, OperationCodec operations) {
+            UploadFolder uploads =
+                    uploadFolder == null ? UploadFolder.temporary() : new UploadFolder(uploadFolder, false);
+            try {
+                return build(stateMachine, operations, uploads);
+            } catch (RuntimeException e) {
+                uploads.close();
+                throw e;
+            }
+        }
+
+        private MicroRaftMember build(StateMachine stateMachine, OperationCodec operations, UploadFolder uploads) {
             RaftModelFactory models = new DefaultRaftModelFactory();
             RaftpbMapping mapping = new RaftpbMapping(cluster, models, operations);
             GroupPeers peers = new GroupPeers(local);
             MicroRaftCallback callback = new MicroRaftCallback(local.id(), mapping, removed -> {}, peers::isRemoved);
             JettyRaftTransport.Builder options = JettyRaftTransport.builder(local.id(), cluster)
                     .peerUrls(local.urls())
+                    .snapshotReceiver(callback)
+                    .snapshotUploads(new FileSnapshotStore(uploads.path()))
                     .remotes((id, urls) -> peers.admits(id), MAX_REMOTES);
             listen.andThen(transportOptions).accept(options);
             JettyRaftTransport transport = options.build(callback);
@@ -202,7 +240,7 @@ public final class MicroRaftMember implements AutoCloseable {
                         })
                         .build();
                 callback.attach(node);
-                return new MicroRaftMember(transport, node);
+                return new MicroRaftMember(transport, node, uploads);
             } catch (RuntimeException e) {
                 transport.close();
                 throw e;
@@ -215,6 +253,30 @@ public final class MicroRaftMember implements AutoCloseable {
             return restored == null
                     ? node.setLocalEndpoint(local).setInitialGroupMembers(initialMembers)
                     : node.setRestoredState(restored);
+        }
+    }
+
+    private record UploadFolder(Path path, boolean isTemporary) {
+        static UploadFolder temporary() {
+            try {
+                return new UploadFolder(Files.createTempDirectory("rafthttp-uploads-"), true);
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot make a temporary folder for uploads; set uploadFolder: " + e, e);
+            }
+        }
+
+        void close() {
+            if (!isTemporary) {
+                return;
+            }
+            try (Stream<Path> files = Files.list(path)) {
+                for (Path file : files.toList()) {
+                    Files.deleteIfExists(file);
+                }
+                Files.delete(path);
+            } catch (IOException | UncheckedIOException e) {
+                LOG.debug("the temporary folder {} was not deleted", path, e);
+            }
         }
     }
 

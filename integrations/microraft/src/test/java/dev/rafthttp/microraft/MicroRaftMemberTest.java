@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,8 @@ class MicroRaftMemberTest {
             .toList();
     private final Map<Integer, MicroRaftMember> running = new TreeMap<>();
     private final Map<Integer, Store> stores = new HashMap<>();
+    private volatile List<Object> snapshotChunks = List.of("state");
+    private volatile List<Object> installedChunks = List.of();
 
     @AfterEach
     void close() {
@@ -135,6 +138,24 @@ class MicroRaftMemberTest {
     }
 
     @Test
+    void shouldInstallAllChunksWhenTheyAreLargerThanAPostMayBe() throws IOException {
+        snapshotChunks = IntStream.range(0, 10)
+                .<Object>mapToObj(i -> Integer.toString(i).repeat(i == 5 ? 1 : 600_000))
+                .toList();
+        start(1, 2);
+        for (int i = 0; i < 60; i++) {
+            onLeader(leader -> leader.replicate("x"));
+        }
+
+        start(3);
+
+        assertReplicatedTo(3);
+        assertThat(installedChunks.equals(snapshotChunks))
+                .as("the installed chunks are equal")
+                .isTrue();
+    }
+
+    @Test
     void shouldRefuseAnEndpointWhenItsUrlIsMissingOrInvalid() {
         assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2))))
                 .hasMessage("the endpoint of member 2 has no URL");
@@ -157,6 +178,7 @@ class MicroRaftMemberTest {
         for (int id : ids) {
             Store store = stores.computeIfAbsent(id, none -> new Store());
             MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, endpoint(id), endpoints.subList(0, 3))
+                    .transport(transport -> transport.maxPostBytes(512 << 10))
                     .raft(raft -> raft.setConfig(CONFIG).setStore(store));
             store.restore().ifPresent(builder::restoredState);
             running.put(id, builder.build(new Stateless(), OperationCodec.strings()));
@@ -245,7 +267,7 @@ class MicroRaftMemberTest {
         });
     }
 
-    private static final class Stateless implements StateMachine {
+    private final class Stateless implements StateMachine {
         @Override
         public Object runOperation(long commitIndex, Object operation) {
             return operation;
@@ -253,11 +275,13 @@ class MicroRaftMemberTest {
 
         @Override
         public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {
-            chunks.accept("state");
+            snapshotChunks.forEach(chunks);
         }
 
         @Override
-        public void installSnapshot(long commitIndex, List<Object> chunks) {}
+        public void installSnapshot(long commitIndex, List<Object> chunks) {
+            installedChunks = List.copyOf(chunks);
+        }
 
         @Override
         public Object getNewTermOperation() {

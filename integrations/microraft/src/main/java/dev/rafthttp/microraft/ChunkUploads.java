@@ -1,0 +1,137 @@
+package dev.rafthttp.microraft;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.microraft.proto.MessageContext;
+import dev.rafthttp.raftpb.Message;
+import io.microraft.RaftEndpoint;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.message.InstallSnapshotRequest;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends MicroRaft's snapshot chunks, the large ones as snapshots with data, which the transport resumes.
+ *
+ * <p>A member gets one large chunk at a time, because all chunks have the same term and index. It asks again and again while it waits,
+ * so a request for the chunk under way is dropped, and only the newest other one waits. After a failure, it asks again too.
+ *
+ * <p>Any thread. Guarded by its own lock, which is not held while it calls the transport.
+ */
+final class ChunkUploads {
+    /** With the rest of its message, a smaller chunk passes a proxy that limits bodies to 1 MB. */
+    private static final int LARGE_BYTES = 512 << 10;
+
+    /** A chunk is in the heap twice while it is decoded. */
+    private static final long MAX_BYTES =
+            Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4);
+
+    private final RaftpbMapping mapping;
+    private final RaftTransport transport;
+    private final Map<RaftEndpoint, Key> underWay = new HashMap<>();
+    private final Map<RaftEndpoint, Upload> next = new HashMap<>();
+
+    /** @param term of the message: a member ignores a chunk that was sent in an earlier one */
+    private record Key(int term, long snapshotIndex, int chunkIndex) {}
+
+    /**
+     * A message without its chunk, which only announces the snapshot. So a receiver that does not read the data installs nothing wrong.
+     *
+     * @param data the index of the chunk in 4 bytes, and the chunk
+     */
+    private record Upload(Key key, Message message, ByteString data) {}
+
+    ChunkUploads(RaftpbMapping mapping, RaftTransport transport) {
+        this.mapping = mapping;
+        this.transport = transport;
+    }
+
+    /** Sends a request with its chunk. Does not block. */
+    void send(RaftEndpoint to, InstallSnapshotRequest request, SnapshotChunk chunk) throws IOException {
+        Key key = new Key(request.getTerm(), chunk.getIndex(), chunk.getSnapshotChunkIndex());
+        if (isUnderWay(to, key)) {
+            return;
+        }
+        Message message = mapping.write(to, request);
+        if (message.getSnapshot().getData().size() < LARGE_BYTES) {
+            transport.send(message);
+            return;
+        }
+        Upload upload = split(key, message);
+        if (beginOrWait(to, upload)) {
+            start(to, upload);
+        }
+    }
+
+    private synchronized boolean isUnderWay(RaftEndpoint to, Key key) {
+        return key.equals(underWay.get(to));
+    }
+
+    private synchronized boolean beginOrWait(RaftEndpoint to, Upload upload) {
+        boolean begins = underWay.putIfAbsent(to, upload.key) == null;
+        if (!begins) {
+            next.put(to, upload);
+        }
+        return begins;
+    }
+
+    private synchronized @Nullable Upload takeNext(RaftEndpoint to) {
+        Upload upload = next.remove(to);
+        if (upload == null) {
+            underWay.remove(to);
+        } else {
+            underWay.put(to, upload.key);
+        }
+        return upload;
+    }
+
+    private void start(RaftEndpoint to, Upload upload) {
+        // The transport logs a failure.
+        transport
+                .sendSnapshot(upload.message, upload.data.newInput(), upload.data.size())
+                .whenComplete((done, failure) -> {
+                    Upload waiting = takeNext(to);
+                    if (waiting != null) {
+                        start(to, waiting);
+                    }
+                });
+    }
+
+    private static Upload split(Key key, Message whole) throws IOException {
+        MessageContext.Builder context = MessageContext.parseFrom(whole.getContext()).toBuilder();
+        context.getOfferBuilder().clearChunkIndex();
+        Message.Builder message = whole.toBuilder().setContext(context.build().toByteString());
+        message.getSnapshotBuilder().clearData();
+        ByteString index = ByteString.copyFrom(
+                ByteBuffer.allocate(Integer.BYTES).putInt(key.chunkIndex).array());
+        return new Upload(key, message.build(), index.concat(whole.getSnapshot().getData()));
+    }
+
+    /**
+     * Puts a chunk that came as snapshot data back into its message.
+     *
+     * @throws IOException if either is corrupt, or the chunk is too large for the heap
+     */
+    static Message join(Message announcement, InputStream data) throws IOException {
+        MessageContext.Builder context = MessageContext.parseFrom(announcement.getContext()).toBuilder();
+        context.getOfferBuilder().setChunkIndex(new DataInputStream(data).readInt());
+        ByteString.Output chunk = ByteString.newOutput();
+        byte[] piece = new byte[64 << 10];
+        for (int count = data.read(piece); count >= 0; count = data.read(piece)) {
+            if ((long) chunk.size() + count > MAX_BYTES) {
+                throw new IOException("a snapshot chunk from member " + Long.toHexString(announcement.getFrom())
+                        + " is above the limit of " + MAX_BYTES + " bytes, a quarter of the heap");
+            }
+            chunk.write(piece, 0, count);
+        }
+        Message.Builder message =
+                announcement.toBuilder().setContext(context.build().toByteString());
+        message.getSnapshotBuilder().setData(chunk.toByteString());
+        return message.build();
+    }
+}

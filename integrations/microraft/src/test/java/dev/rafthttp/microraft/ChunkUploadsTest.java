@@ -1,0 +1,118 @@
+package dev.rafthttp.microraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.microraft.fixture.MicroRaftMessages;
+import dev.rafthttp.raftpb.Message;
+import io.microraft.RaftEndpoint;
+import io.microraft.model.RaftModelFactory;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.log.RaftGroupMembersView;
+import io.microraft.model.message.InstallSnapshotRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ChunkUploadsTest {
+    private static final RaftEndpoint TWO = MemberEndpoint.of(2);
+    private static final RaftEndpoint THREE = MemberEndpoint.of(3);
+    private static final int LARGE = 512 << 10;
+
+    private final RaftModelFactory models = new DefaultRaftModelFactory();
+    private final RaftpbMapping mapping = new RaftpbMapping(MicroRaftMessages.GROUP, models, OperationCodec.strings());
+    private final List<Message> posts = new ArrayList<>();
+    private final List<Upload> uploads = new ArrayList<>();
+    private final MicroRaftTransport transport = new MicroRaftTransport(mapping, recording());
+
+    private record Upload(Message message, InputStream data, CompletableFuture<Void> outcome) {}
+
+    @Test
+    void shouldUploadAChunkOnlyWhenItIsLarge() throws IOException {
+        transport.send(TWO, request(0, LARGE - 1));
+        transport.send(TWO, request(1, LARGE));
+
+        assertThat(posts).hasSize(1);
+        assertUploaded(0, TWO, 1);
+        assertThat(((InstallSnapshotRequest) mapping.read(uploads.get(0).message)).getSnapshotChunk())
+                .isNull();
+    }
+
+    @Test
+    void shouldSendAChunkAgainOnlyWhenItsUploadHasEnded() {
+        transport.send(TWO, request(0, LARGE));
+        transport.send(TWO, request(0, LARGE));
+        uploads.get(0).outcome.completeExceptionally(new IOException("on purpose"));
+        assertThat(uploads).hasSize(1);
+
+        transport.send(TWO, request(0, LARGE));
+
+        assertThat(uploads).hasSize(2);
+    }
+
+    @Test
+    void shouldLetTheNewestChunkWaitWhenAnotherIsUnderWayToTheSameMember() throws IOException {
+        for (int chunk = 0; chunk < 10; chunk++) {
+            transport.send(TWO, request(chunk, LARGE));
+        }
+        transport.send(THREE, request(0, LARGE));
+        assertThat(uploads).hasSize(2);
+
+        uploads.get(0).outcome.complete(null);
+        uploads.get(2).outcome.complete(null);
+
+        assertThat(uploads).hasSize(3);
+        assertUploaded(1, THREE, 0);
+        assertUploaded(2, TWO, 9);
+    }
+
+    private void assertUploaded(int number, RaftEndpoint to, int chunk) throws IOException {
+        Upload upload = uploads.get(number);
+        assertThat(ChunkUploads.join(upload.message, upload.data)).isEqualTo(mapping.write(to, request(chunk, LARGE)));
+    }
+
+    private InstallSnapshotRequest request(int chunk, int bytes) {
+        RaftGroupMembersView members = models.createRaftGroupMembersViewBuilder()
+                .setMembers(List.of(TWO))
+                .setVotingMembers(List.of(TWO))
+                .build();
+        return models.createInstallSnapshotRequestBuilder()
+                .setGroupId(MicroRaftMessages.GROUP)
+                .setSender(MemberEndpoint.of(1))
+                .setTerm(1)
+                .setSnapshotTerm(1)
+                .setSnapshotIndex(7)
+                .setTotalSnapshotChunkCount(10)
+                .setSnapshotChunk(models.createSnapshotChunkBuilder()
+                        .setTerm(1)
+                        .setIndex(7)
+                        .setOperation(Integer.toString(chunk).repeat(bytes))
+                        .setSnapshotChunkIndex(chunk)
+                        .setSnapshotChunkCount(10)
+                        .setGroupMembersView(members)
+                        .build())
+                .setSnapshottedMembers(List.of())
+                .setGroupMembersView(members)
+                .build();
+    }
+
+    private RaftTransport recording() {
+        return (RaftTransport) Proxy.newProxyInstance(
+                RaftTransport.class.getClassLoader(),
+                new Class<?>[] {RaftTransport.class},
+                (proxy, method, arguments) -> {
+                    if (method.getName().equals("send")) {
+                        posts.add((Message) arguments[0]);
+                        return null;
+                    }
+                    Upload upload =
+                            new Upload((Message) arguments[0], (InputStream) arguments[1], new CompletableFuture<>());
+                    uploads.add(upload);
+                    return upload.outcome;
+                });
+    }
+}
