@@ -6,6 +6,7 @@
 # ETCD_VERSION in the environment chooses the version of etcd when the images are built: ETCD_VERSION=3.5.30 docker compose … build
 #
 # A member and its relay have a network of their own, in which the relay is every other member: etcd -> relay -> relay -> etcd.
+# A relay keeps a snapshot for its member below /var/lib/rafthttp until it is complete: docs/relay.md#snapshots.
 
 x-relay: &relay
   image: rafthttp

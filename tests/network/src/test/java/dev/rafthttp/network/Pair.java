@@ -10,6 +10,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -71,12 +72,14 @@ final class Pair implements AutoCloseable {
 
     final AtomicInteger slow = new AtomicInteger();
     final AtomicInteger cuts = new AtomicInteger();
+    final AtomicInteger snapshotRetries = new AtomicInteger();
 
     /** When the leader is next told that the follower is unreachable. */
     private volatile CompletableFuture<Long> reportNanos = new CompletableFuture<>();
 
     private final MemberId leaderId = new MemberId(IDS.incrementAndGet());
     private final MemberId followerId = new MemberId(IDS.incrementAndGet());
+    private final FileSnapshotStore followerStore;
     private final JettyRaftTransport leader;
     private final JettyRaftTransport follower;
     private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
@@ -87,20 +90,28 @@ final class Pair implements AutoCloseable {
     }
 
     Pair(URI leaderListens, URI followerListens, Path folder, UnaryOperator<JettyRaftTransport.Builder> options) {
-        leader = member(leaderId, options, leaderListens, folder);
-        follower = member(followerId, options, followerListens, folder);
+        followerStore = new FileSnapshotStore(folder.resolve(followerId.toString()));
+        leader = member(leaderId, options, leaderListens, new FileSnapshotStore(folder.resolve(leaderId.toString())));
+        follower = member(followerId, options, followerListens, followerStore);
     }
 
     private JettyRaftTransport member(
-            MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listens, Path folder) {
+            MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listens, FileSnapshotStore store) {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1)))
                 .listen(listens.getHost(), listens.getPort())
-                .snapshots(new FileSnapshotStore(folder.resolve(id.toString())))
+                .snapshots(store)
                 .listener(peer -> new PeerListener() {
                     @Override
                     public void streamClosed(StreamType type, Direction direction, Throwable cause) {
                         if (direction == Direction.OUTBOUND && !(cause instanceof Reopening)) {
                             cuts.incrementAndGet();
+                        }
+                    }
+
+                    @Override
+                    public void snapshotRetried(Direction direction, RetryReason reason) {
+                        if (direction == Direction.OUTBOUND) {
+                            snapshotRetries.incrementAndGet();
                         }
                     }
                 })
@@ -234,10 +245,25 @@ final class Pair implements AutoCloseable {
     }
 
     CompletionStage<Void> sendSnapshot(int bytes) {
-        Message.Builder message = message(MessageType.MsgSnap, leaderId, followerId)
+        return leader.sendSnapshot(snapshot(), new ByteArrayInputStream(new byte[bytes]), bytes);
+    }
+
+    /** @param bytesPerSecond 0 for no limit */
+    CompletionStage<Void> sendSnapshot(Path data, long bytesPerSecond) {
+        leader.setSnapshotRate(bytesPerSecond);
+        return leader.sendSnapshot(snapshot(), data);
+    }
+
+    /** Where the follower keeps the snapshot data. */
+    Path storedSnapshot() {
+        return followerStore.path(1, 1);
+    }
+
+    private Message snapshot() {
+        return message(MessageType.MsgSnap, leaderId, followerId)
                 .setSnapshot(Snapshot.newBuilder()
-                        .setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(1)));
-        return leader.sendSnapshot(message.build(), new ByteArrayInputStream(new byte[bytes]), bytes);
+                        .setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(1)))
+                .build();
     }
 
     /** Completed with {@link System#nanoTime} when the leader is next told that the follower is unreachable. */

@@ -16,6 +16,7 @@ public final class Cases {
                         MessageFrames.all(),
                         Posts.all(),
                         Snapshots.all(),
+                        Uploads.all(),
                         Acknowledgements.all(),
                         Extensions.all(),
                         Batches.all(),

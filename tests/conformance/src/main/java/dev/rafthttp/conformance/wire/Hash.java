@@ -2,6 +2,7 @@ package dev.rafthttp.conformance.wire;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
 import java.util.HexFormat;
 
 /** Hashes that every Java has. */
@@ -11,6 +12,11 @@ public final class Hash {
     /** In hexadecimal. */
     static String sha256(byte[] bytes) {
         return HexFormat.of().formatHex(of("SHA-256", bytes));
+    }
+
+    /** In Base64, as digests in headers are. */
+    public static String sha256Base64(byte[] bytes) {
+        return Base64.getEncoder().encodeToString(of("SHA-256", bytes));
     }
 
     /** The hash from which etcd makes its IDs. */

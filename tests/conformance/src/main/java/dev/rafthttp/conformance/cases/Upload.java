@@ -1,0 +1,177 @@
+package dev.rafthttp.conformance.cases;
+
+import dev.rafthttp.conformance.member.Subject;
+import dev.rafthttp.conformance.wire.Frames;
+import dev.rafthttp.conformance.wire.Hash;
+import dev.rafthttp.conformance.wire.MessageType;
+import dev.rafthttp.conformance.wire.RaftMessage;
+import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Random;
+import java.util.zip.CRC32C;
+
+/** The sender of one resumable upload, which it cancels at the end. Not for several threads. */
+final class Upload implements AutoCloseable {
+    static final String PATH = "/raft/snapshot/uploads";
+
+    /** Every receiver takes a part of this size. */
+    static final int PART = 16_384;
+
+    private static final Duration AT_WORK = Duration.ofSeconds(10);
+
+    final Subject subject;
+
+    /** Of the snapshot. It is new for each upload, so that none resumes another. */
+    final long term;
+
+    private final byte[] data = new byte[2 * PART + 1_000];
+    private byte[] message = Checks.NOTHING;
+    private byte[] content = Checks.NOTHING;
+    private String location = "";
+
+    Upload(Subject subject) {
+        this.subject = subject;
+        term = subject.nextTerm();
+        new Random(term).nextBytes(data);
+        useMessage(subject.ids().member(), term);
+    }
+
+    /** Ends the content with a new message, of a higher term. The index is one that every member has committed. */
+    void useMessage(long to, long snapshotTerm) {
+        message = RaftMessage.of(MessageType.MsgSnap, subject.ids().peer(), to)
+                .term(subject.nextTerm())
+                .snapshot(
+                        1,
+                        snapshotTerm,
+                        subject.ids().member(),
+                        subject.ids().peer(),
+                        subject.ids().other())
+                .bytes();
+        content = Frames.join(data, message, Frames.u64(message.length));
+    }
+
+    byte[] bytes(int from, int to) {
+        return Arrays.copyOfRange(content, from, to);
+    }
+
+    /** An offer that does not tell the length. */
+    Request offer() {
+        return request("POST", PATH, 0).with("Upload-Complete", "?0").with("X-Rafthttp-Snapshot", term + "-1");
+    }
+
+    /** Offers the content with its length, and expects that the receiver has so many bytes of it. */
+    Response begin(int stored) throws IOException, BrokenRuleException, NotOfferedException {
+        return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
+    }
+
+    Response begin(Request offer, int stored) throws IOException, BrokenRuleException, NotOfferedException {
+        Response response = offered(offer);
+        Checks.expect(response, 201, "");
+        String url = response.headers().field("location");
+        if (!url.matches(".*" + PATH + "/[A-Za-z0-9-]{1,64}") || (!location.isEmpty() && url.endsWith(location))) {
+            throw new BrokenRuleException("`Location: " + url + "`, which has no new ID");
+        }
+        location = url.substring(url.lastIndexOf(PATH));
+        String offset = response.headers().field("upload-offset");
+        String digest = response.headers().field("x-rafthttp-stored-digest");
+        if (!offset.equals(Integer.toString(stored)) || !digest.contains(sha256(bytes(0, stored)))) {
+            throw new BrokenRuleException("offset " + offset + " and `" + digest + "` after " + stored + " bytes");
+        }
+        return response;
+    }
+
+    /** The response to an offer. Skips the case if the implementation takes no uploads. */
+    Response offered(Request offer) throws IOException, BrokenRuleException, NotOfferedException {
+        Response response = untilDone(offer);
+        if (List.of(404, 405, 501).contains(response.status())
+                && !response.text().matches("(?s)(error sender|invalid from).*")) {
+            throw new NotOfferedException("uploads");
+        }
+        return response;
+    }
+
+    /** The headers of the part that begins at an offset. */
+    Request part(int offset) {
+        byte[] body = body(offset);
+        CRC32C checksum = new CRC32C();
+        checksum.update(body);
+        byte[] value = ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array();
+        return patch(offset, body.length)
+                .with("Upload-Complete", "?0")
+                .with("Content-Digest", "crc32c=:" + Base64.getEncoder().encodeToString(value) + ":");
+    }
+
+    byte[] body(int offset) {
+        return bytes(offset, Math.min(offset + PART, content.length));
+    }
+
+    Response send(int offset) throws IOException {
+        return subject.ask(part(offset), body(offset));
+    }
+
+    /** Sends all parts from an offset on. */
+    void sendFrom(int from) throws IOException, BrokenRuleException {
+        for (int offset = from; offset < content.length; offset += PART) {
+            Checks.expect(send(offset), 204, "");
+        }
+    }
+
+    Request completion() {
+        return patch(content.length, 0).with("Upload-Complete", "?1").with("Repr-Digest", sha256(content));
+    }
+
+    /** Sends the rest, completes the upload, and expects that Raft gets the message. */
+    String finishFrom(int from) throws IOException, BrokenRuleException, InterruptedException {
+        sendFrom(from);
+        Checks.expect(untilDone(completion()), 204, "");
+        if (!subject.raft().showsMessages()) {
+            return "204";
+        }
+        Checks.expectOnly(message, List.of(subject.nextTaken()));
+        return "204, and Raft got it";
+    }
+
+    Response cancel() throws IOException, BrokenRuleException {
+        return untilDone(subject.request("DELETE", location));
+    }
+
+    /** Repeats a request without a body while its response is 202. */
+    Response untilDone(Request request) throws IOException, BrokenRuleException {
+        long start = System.nanoTime();
+        Response response = subject.ask(request, Checks.NOTHING);
+        while (response.status() == 202) {
+            if (System.nanoTime() - start > subject.limit(AT_WORK).toNanos()) {
+                throw new BrokenRuleException("202 for " + AT_WORK.toSeconds() + " s");
+            }
+            response = subject.ask(request, Checks.NOTHING);
+        }
+        return response;
+    }
+
+    static String sha256(byte[] bytes) {
+        return "sha-256=:" + Hash.sha256Base64(bytes) + ":";
+    }
+
+    private Request patch(int offset, int length) {
+        return request("PATCH", location, length).with("Upload-Offset", Integer.toString(offset));
+    }
+
+    private Request request(String method, String path, int length) {
+        return subject.request(method, path)
+                .with("Content-Type", "application/partial-upload")
+                .with(Request.LENGTH, Integer.toString(length));
+    }
+
+    @Override
+    public void close() throws IOException, BrokenRuleException {
+        if (!location.isEmpty()) {
+            cancel();
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package dev.rafthttp.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.network.Wan.Link;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.ReverseProxy;
+import dev.rafthttp.testkit.ReverseProxy.Configuration;
+import dev.rafthttp.testkit.ReverseProxy.Program;
+import dev.rafthttp.testkit.Toolchains;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Large snapshots through real proxies, with a rate limit, and across a WAN. Each test prints its figures. */
+@Tag("network")
+class SnapshotsIT {
+    private static final int MB = 1_000_000;
+    private static final int ROUNDS = 3;
+
+    @TempDir
+    private Path folder;
+
+    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
+    }
+
+    @Test
+    void shouldArriveWhenProxiesHaveTheirDefaultConfiguration() throws IOException {
+        Path data = data(200);
+        Map<Program, Pair> pairs = new EnumMap<>(Program.class);
+        for (Program program : Program.values()) {
+            URI leader = FreeUrls.next();
+            URI follower = FreeUrls.next();
+            ReverseProxy proxy = started(new ReverseProxy(program, Configuration.DEFAULT, follower, folder));
+            Pair pair = started(new Pair(Dialect.PUSH, leader, follower, folder));
+            pair.connect(leader, proxy.url());
+            pair.awaitAttached();
+            pairs.put(program, pair);
+        }
+
+        for (Map.Entry<Program, Pair> each : pairs.entrySet()) {
+            report(each.getKey() + ", no limit", each.getValue(), data, send(each.getValue(), data, 0));
+        }
+        // 67 s: longer than Traefik lets a request last.
+        Map<Program, CompletableFuture<Duration>> paced = new EnumMap<>(Program.class);
+        pairs.forEach((program, pair) -> paced.put(program, send(pair, data, 3 * MB)));
+        for (Map.Entry<Program, Pair> each : pairs.entrySet()) {
+            CompletableFuture<Duration> sent = Objects.requireNonNull(paced.get(each.getKey()));
+            report(each.getKey() + ", 3 MB/s", each.getValue(), data, sent);
+            assertThat(sent.join()).isGreaterThan(Duration.ofSeconds(60));
+        }
+    }
+
+    @Test
+    void shouldNotExceedTheLimitWhenTheLinkIsFaster() throws IOException {
+        Path data = data(400);
+        for (Dialect dialect : Dialect.values()) {
+            Pair pair = onLoopback(dialect);
+
+            assertThat(report(dialect.label() + ", 50 MB/s", pair, data, send(pair, data, 50 * MB)))
+                    .isLessThanOrEqualTo(55);
+        }
+    }
+
+    @Test
+    void shouldLoseNoHeartbeatWhenASnapshotIsLimitedToMostOfTheLink() throws IOException {
+        Path data = data(30);
+        Pair pair = across(new Link(80, 0, 10)).push;
+
+        CompletableFuture<Void> heartbeats = pair.send(new Load(0, 0, 0), Duration.ofSeconds(30));
+        report("10 Mbit/s link, 1 MB/s", pair, data, send(pair, data, MB));
+        heartbeats.join();
+
+        await().untilAsserted(() -> assertThat(pair.missing()).as("lost").isZero());
+        System.out.println(String.format(
+                Locale.ROOT,
+                "%d heartbeats, p50 %.0f ms, p99 %.0f ms; %s cuts, %s times unreachable",
+                pair.heartbeats.received(),
+                pair.heartbeats.latencyMillis(0.5),
+                pair.heartbeats.latencyMillis(0.99),
+                pair.cuts,
+                pair.unreachable));
+        assertThat(pair.cuts).hasValue(0);
+    }
+
+    @Test
+    void shouldPrintTheThroughputOfUploadAndSingleRequestWhenOnLoopback() throws IOException {
+        compare("loopback", onLoopback(Dialect.PUSH), onLoopback(Dialect.ETCD), data(500));
+    }
+
+    @Test
+    void shouldPrintTheThroughputOfUploadAndSingleRequestWhenTheLinkIsLong() throws IOException {
+        Wan wan = across(new Link(80, 0, 1_000));
+        compare("80 ms", wan.push, wan.etcd, data(200));
+    }
+
+    /** In turns, after a round for the compiler. */
+    private void compare(String link, Pair upload, Pair single, Path data) throws IOException {
+        List<Double> ratios = new ArrayList<>();
+        for (int round = 0; round <= ROUNDS; round++) {
+            ratios.add(report(link + ", upload", upload, data, send(upload, data, 0))
+                    / report(link + ", single request", single, data, send(single, data, 0)));
+        }
+        System.out.println(String.format(
+                Locale.ROOT,
+                "%s: upload / single request, median: %.2f",
+                link,
+                ratios.stream().skip(1).sorted().toList().get(ROUNDS / 2)));
+    }
+
+    private static CompletableFuture<Duration> send(Pair pair, Path data, long bytesPerSecond) {
+        long start = System.nanoTime();
+        return pair.sendSnapshot(data, bytesPerSecond)
+                .thenApply(done -> Duration.ofNanos(System.nanoTime() - start))
+                .toCompletableFuture();
+    }
+
+    /** Waits for a snapshot, compares and deletes what the follower has stored, and returns the rate in MB/s. */
+    private static double report(String name, Pair pair, Path data, CompletableFuture<Duration> sent)
+            throws IOException {
+        assertThat(sent).as(name).succeedsWithin(Duration.ofMinutes(5));
+        assertThat(Files.mismatch(data, pair.storedSnapshot())).as(name).isEqualTo(-1);
+        Files.delete(pair.storedSnapshot());
+        double seconds = sent.join().toNanos() / 1e9;
+        double rate = Files.size(data) / seconds / MB;
+        System.out.println(String.format(
+                Locale.ROOT,
+                "%s: %.1f s, %.2f MB/s, %d retries",
+                name,
+                seconds,
+                rate,
+                pair.snapshotRetries.getAndSet(0)));
+        return rate;
+    }
+
+    private Path data(int megabytes) throws IOException {
+        Path file = folder.resolve("data");
+        Random random = new Random(megabytes);
+        byte[] bytes = new byte[MB];
+        try (OutputStream out = Files.newOutputStream(file)) {
+            for (int i = 0; i < megabytes; i++) {
+                random.nextBytes(bytes);
+                out.write(bytes);
+            }
+        }
+        return file;
+    }
+
+    private Pair onLoopback(Dialect dialect) {
+        URI leader = FreeUrls.next();
+        URI follower = FreeUrls.next();
+        Pair pair = started(new Pair(dialect, leader, follower, folder));
+        pair.connect(leader, follower);
+        pair.awaitAttached();
+        return pair;
+    }
+
+    private Wan across(Link link) {
+        Path program = folder.resolve("wan");
+        Toolchains.go("tests/network/wan", "build", "-o", program, ".").check();
+        Wan wan = started(new Wan(program, link, folder));
+        wan.connect();
+        wan.pairs().forEach(Pair::awaitAttached);
+        return wan;
+    }
+
+    private <T extends AutoCloseable> T started(T resource) {
+        running.push(resource);
+        return resource;
+    }
+}
