@@ -26,6 +26,7 @@
     <module>rafthttp-server</module>
     <module>integrations/bom</module>
     <module>integrations/metrics</module>
+    <module>integrations/zstd</module>
     <module>integrations/microraft</module>
     <module>integrations/safety</module>
     <module>clients/java</module>
@@ -56,6 +57,7 @@
     <logback.version>1.6.6</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jctools.version>4.0.7</jctools.version>
+    <zstd.version>1.5.7-28</zstd.version>
     <microraft.version>0.7</microraft.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
@@ -122,6 +124,16 @@
         <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-metrics</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-zstd</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>

@@ -40,6 +40,11 @@
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-zstd</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-microraft</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -66,6 +66,7 @@ public record PeerStatus(
      * @param roundTripP99Nanos their 99th percentile
      * @param lastFailure the last failure of a dial, stream or post; empty if there was none. If the lane is not
      *     attached, this is why
+     * @param encoding how its bytes are protected and compressed
      */
     public record LaneStatus(
             boolean attached,
@@ -79,7 +80,27 @@ public record PeerStatus(
             Map<DropReason, Long> dropped,
             long roundTripP50Nanos,
             long roundTripP99Nanos,
-            Optional<LaneFailure> lastFailure) {}
+            Optional<LaneFailure> lastFailure,
+            Encoding encoding) {}
+
+    /**
+     * The checksums and the compression of a lane. On the pipeline, those of the snapshots to the peer.
+     *
+     * @param checksums whether the last stream to the peer has them
+     * @param compression the name of that stream's algorithm; empty if it has none
+     * @param bytesBefore how many bytes were given to streams to the peer that have compression
+     * @param bytesAfter what they became, with the headers and checksums of blocks, but without those of HTTP
+     * @param checksumMismatches how many streams, posts and parts from the peer were damaged on their way
+     */
+    public record Encoding(
+            boolean checksums,
+            Optional<String> compression,
+            long bytesBefore,
+            long bytesAfter,
+            long checksumMismatches) {
+        /** Of a lane that has neither. */
+        public static final Encoding NONE = new Encoding(false, Optional.empty(), 0, 0, 0);
+    }
 
     /**
      * A failure of a lane.

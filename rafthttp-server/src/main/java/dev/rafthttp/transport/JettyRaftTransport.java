@@ -1,6 +1,7 @@
 package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.HeapLimits;
@@ -14,6 +15,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStore;
@@ -368,6 +370,27 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
+         * When streams to and from peers of {@link Dialect#PUSH} have a CRC32C over each write. A mismatch closes the stream before any of
+         * the damaged bytes reach Raft. Default {@link Checksums#AUTO}: where there is no TLS.
+         */
+        public Builder checksums(Checksums when) {
+            config.checksums(Objects.requireNonNull(when, "when"));
+            return this;
+        }
+
+        /**
+         * Compresses streams and snapshots to and from the peers of {@link Dialect#PUSH} that have the same algorithm; others are not
+         * affected. Default: none. The sizes of compressed messages reveal something about their content, also under TLS:
+         * see docs/security.md.
+         *
+         * @param algorithm such as {@code new ZstdCompression()} of {@code rafthttp-zstd}
+         */
+        public Builder compression(Compression algorithm) {
+            config.compression(Objects.requireNonNull(algorithm, "algorithm"));
+            return this;
+        }
+
+        /**
          * Runs all tasks on the user's executor, which the transport never shuts down. Default: a pool of up to 200 daemon threads.
          *
          * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The client and each
@@ -449,7 +472,7 @@ public final class JettyRaftTransport implements RaftTransport {
             return this;
         }
 
-        /** How often a link heartbeat is written on each outbound stream. Default 500 ms. */
+        /** How often a link heartbeat is written on each outbound stream; on an idle msgapp stream, a quarter as often. Default 500 ms. */
         public Builder linkHeartbeatInterval(Duration interval) {
             config.linkHeartbeatInterval(interval);
             return this;

@@ -6,6 +6,7 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchSender;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Buffers;
@@ -35,9 +36,11 @@ final class HttpBatches implements BatchSender.Transport {
     private final Peer peer;
     private final StreamType type;
     private final URI url;
+    private final Extensions offer;
     private final String id = UUID.randomUUID().toString();
 
-    HttpBatches(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url) {
+    HttpBatches(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url, Extensions offer) {
+        this.offer = offer;
         this.http = http;
         this.headers = headers;
         this.peer = peer;
@@ -59,6 +62,7 @@ final class HttpBatches implements BatchSender.Transport {
                             .put(Protocol.OFFSET, batch.offset());
                     if (batch.position() == Batch.Position.FIRST) {
                         fields.put(Protocol.DIAL, headers.nextDial());
+                        offer.header().ifPresent(tokens -> fields.put(Protocol.EXTENSIONS, tokens));
                     }
                     if (batch.position() != Batch.Position.MIDDLE) {
                         fields.put(Protocol.POSITION, batch.position().name().toLowerCase(Locale.ROOT));
@@ -87,6 +91,7 @@ final class HttpBatches implements BatchSender.Transport {
         if (result.isSucceeded() && isAccepted(response)) {
             if (batch.position() == Batch.Position.FIRST) {
                 ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
+                outcome.negotiated(offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token)));
             }
             accepted(response, outcome);
         } else if (response.getStatus() == HttpStatus.PAYLOAD_TOO_LARGE_413) {

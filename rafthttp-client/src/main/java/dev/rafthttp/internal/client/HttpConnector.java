@@ -6,6 +6,7 @@ import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
 import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Dials the streams of one peer with Jetty's client. Any thread. */
@@ -26,13 +28,18 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     public DialledStream newStream(
             StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
         return peer.dialect() == Dialect.PUSH
-                ? new PushStream(http, headers, peer, type, url, listener)
+                ? new PushStream(http, headers, peer, type, url, offer(url), listener)
                 : new PullStream(http, headers, environment, peer, type, url, listener, turn);
     }
 
     @Override
     public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
-        return new BatchSender(environment, peer, type, new HttpBatches(http, headers, peer, type, url), listener);
+        return new BatchSender(
+                environment, peer, type, new HttpBatches(http, headers, peer, type, url, offer(url)), listener);
+    }
+
+    private Extensions offer(URI url) {
+        return Extensions.offer(environment.config(), HttpScheme.HTTPS.is(url.getScheme()));
     }
 
     @Override

@@ -44,6 +44,9 @@ final class Prober {
     /** A larger difference is logged, as in etcd, because leases and logs begin to look wrong. */
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofSeconds(1);
 
+    /** While streams show that the peer is alive, and how far away, one probe in ten is enough for its clock. By default that is etcd's 30 s. */
+    private static final int MAX_SKIPPED = 9;
+
     /** A difference that stays is logged again after this time. */
     private static final long CLOCK_LOG_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -53,6 +56,13 @@ final class Prober {
     private final BooleanSupplier isMisdirected;
 
     private boolean lastHealthy = true;
+
+    /** Since when the peer had been active at the last probe that it answered. */
+    private volatile Optional<Instant> provedSince = Optional.empty();
+
+    /** Belongs to the timer. */
+    private int skipped;
+
     private boolean hasLoggedClock;
     private long loggedNanos;
     private volatile boolean underWay;
@@ -83,9 +93,10 @@ final class Prober {
     }
 
     private void probe() {
-        if (underWay) {
+        if (underWay || (isKnownFromStreams() && ++skipped <= MAX_SKIPPED)) {
             return;
         }
+        skipped = 0;
         URI url = peer.urls().pick();
         long interval = environment.config().probeInterval().toNanos();
         try {
@@ -95,6 +106,10 @@ final class Prober {
             underWay = false;
             LOG.error("peer {} at {} could not be probed", peer.id(), url, e);
         }
+    }
+
+    private boolean isKnownFromStreams() {
+        return peer.hasStreamRoundTrips() && provedSince.isPresent() && provedSince.equals(peer.activeSince());
     }
 
     private void ask(URI url, long interval) {
@@ -154,6 +169,7 @@ final class Prober {
             return;
         }
         boolean healthy = theirs.isPresent();
+        provedSince = healthy ? peer.activeSince() : Optional.empty();
         if (healthy != lastHealthy) {
             lastHealthy = healthy;
             LOG.info("peer {} at {} {} probes", peer.id(), url, healthy ? "answers" : "does not answer");

@@ -5,6 +5,7 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.StreamSink;
@@ -41,6 +42,7 @@ final class PushStream implements DialledStream, StreamSink {
     private final Peer peer;
     private final StreamType type;
     private final URI url;
+    private final Extensions offer;
     private final Listener listener;
     private final ResponseText refusal = new ResponseText();
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
@@ -58,7 +60,15 @@ final class PushStream implements DialledStream, StreamSink {
     /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
     private @Nullable AcknowledgementReader acknowledgements;
 
-    PushStream(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url, Listener listener) {
+    PushStream(
+            HttpClient http,
+            RequestHeaders headers,
+            Peer peer,
+            StreamType type,
+            URI url,
+            Extensions offer,
+            Listener listener) {
+        this.offer = offer;
         this.cluster = headers.cluster();
         this.peer = peer;
         this.type = type;
@@ -72,7 +82,7 @@ final class PushStream implements DialledStream, StreamSink {
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
                         .put(Protocol.DIAL, headers.nextDial())
-                        .put(Protocol.EXTENSIONS, Protocol.FULL_ACKS)
+                        .put(Protocol.EXTENSIONS, offer.header().orElse(""))
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
                 // WIRE: the body waits for 200, not for 100. But without Expect, Go's server reads a body away before
                 // it responds.
@@ -135,10 +145,10 @@ final class PushStream implements DialledStream, StreamSink {
         ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
-        OutboundStream stream = peer.attach(type, this, true);
+        Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
+        OutboundStream stream = peer.attach(type, this, agreed);
         attached = stream;
-        acknowledgements = new AcknowledgementReader(
-                response.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS), stream::acknowledged);
+        acknowledgements = new AcknowledgementReader(agreed.hasFullAcks(), stream::acknowledged);
         Throwable cause = closeCause.get();
         if (cause == null) {
             listener.opened();

@@ -35,6 +35,14 @@ public interface FrameDecoder extends AutoCloseable {
      */
     int dueBytes(int arriving);
 
+    /**
+     * Whether the last call of {@link #decode} has stopped before work that takes long. The caller then calls again, also without new
+     * input, on a thread for which no other stream waits.
+     */
+    default boolean hasYielded() {
+        return false;
+    }
+
     /** Whether the stream may end here, because the last byte was the end of a frame. */
     boolean isAtFrameBoundary();
 

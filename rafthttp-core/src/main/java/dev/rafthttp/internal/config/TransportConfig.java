@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.config;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.HeapLimits;
@@ -10,6 +11,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsValidationError;
 import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
@@ -62,6 +64,8 @@ public record TransportConfig(
         Optional<TlsContext> tlsContext,
         boolean isListenerPlain,
         Optional<URI> forwardProxy,
+        Checksums checksums,
+        Optional<Compression> compression,
         Optional<Executor> executor,
         Optional<ScheduledExecutorService> scheduler) {
 
@@ -247,6 +251,8 @@ public record TransportConfig(
         private Optional<TlsContext> tlsContext = Optional.empty();
         private boolean isListenerPlain;
         private Optional<URI> forwardProxy = Optional.empty();
+        private Checksums checksums = Checksums.AUTO;
+        private Optional<Compression> compression = Optional.empty();
         private Optional<Executor> executor = Optional.empty();
         private Optional<ScheduledExecutorService> scheduler = Optional.empty();
 
@@ -429,6 +435,16 @@ public record TransportConfig(
             return this;
         }
 
+        public Builder checksums(Checksums when) {
+            this.checksums = when;
+            return this;
+        }
+
+        public Builder compression(Compression algorithm) {
+            this.compression = Optional.of(algorithm);
+            return this;
+        }
+
         public Builder executor(Executor executor) {
             this.executor = Optional.of(executor);
             return this;
@@ -484,6 +500,8 @@ public record TransportConfig(
                     tlsContext,
                     isListenerPlain,
                     forwardProxy,
+                    checksums,
+                    compression,
                     executor,
                     scheduler);
         }

@@ -4,6 +4,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,9 @@ public final class AckWriter {
     /** How many link heartbeats get an acknowledgement each in one write. More than these share the last acknowledgement. */
     private static final int MAX_ACKS = 16;
 
+    /** On a quiet message stream, fewer messages than this wait for the next link heartbeat. Raft's heartbeats alone are fewer. */
+    private static final int QUIET_MESSAGES = 8;
+
     /** The body of the response. */
     @FunctionalInterface
     public interface Output {
@@ -35,6 +39,7 @@ public final class AckWriter {
     private final Clock clock;
     private final long flowingNanos;
     private final long idleNanos;
+    private final int flowingMessages;
     private final Mailbox mailbox;
     private final Flusher flusher;
     private final Completion completion = new Completion();
@@ -55,6 +60,7 @@ public final class AckWriter {
             Output output,
             StreamReceiver receiver,
             boolean isFull,
+            Extensions extensions,
             TransportConfig config,
             Clock clock,
             Mailbox mailbox) {
@@ -64,7 +70,10 @@ public final class AckWriter {
         this.clock = clock;
 
         this.flowingNanos = config.ackInterval().toNanos() - Peer.tickNanos(config);
-        this.idleNanos = config.ackIdleInterval().toNanos() - Peer.tickNanos(config);
+        // On a quiet stream the response to the link heartbeat comes first, and this timer only stands in for it.
+        long margin = extensions.isQuiet() ? config.ackIdleInterval().toNanos() / 5 * 2 : -Peer.tickNanos(config);
+        this.idleNanos = extensions.idleNanos(receiver.type(), config.ackIdleInterval(), config) + margin;
+        this.flowingMessages = extensions.isQuiet() && receiver.type() == StreamType.MESSAGE ? QUIET_MESSAGES : 1;
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
         this.writtenNanos = clock.nanoTime();
@@ -85,7 +94,8 @@ public final class AckWriter {
 
     /** Writes an acknowledgement if the next tick would be too late for it. Called in the mailbox. */
     void tick(long nowNanos) {
-        if (nowNanos - writtenNanos >= (hasNews() ? flowingNanos : idleNanos)) {
+        if (nowNanos - writtenNanos
+                >= (receiver.delivered() - writtenDelivered >= flowingMessages ? flowingNanos : idleNanos)) {
             timerDue = true;
             flusher.signal();
         }

@@ -55,6 +55,9 @@ public final class BatchSender implements DialledStream, StreamSink {
     /** How a post ended. */
     public interface Outcome {
 
+        /** The response to the first batch has named the stream's extensions. Told before {@link #responded}. */
+        void negotiated(Extensions extensions);
+
         void responded(Batch.Response response);
 
         /** The peer itself has refused the batch. */
@@ -78,6 +81,7 @@ public final class BatchSender implements DialledStream, StreamSink {
     private int skipped;
 
     private long pendingBytes;
+    private Extensions extensions = Extensions.NONE;
     private long offset;
     private int batchBytes = FIRST_BYTES;
     private int maxBatchBytes = Protocol.MAX_BATCH_BYTES;
@@ -224,6 +228,11 @@ public final class BatchSender implements DialledStream, StreamSink {
         }
 
         @Override
+        public void negotiated(Extensions agreed) {
+            mailbox.execute(() -> extensions = agreed);
+        }
+
+        @Override
         public void responded(Batch.Response response) {
             ended(() -> onResponse(this, response));
         }
@@ -246,7 +255,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         advance(post.bytes);
         adaptSize(post);
         if (stream == null) {
-            stream = peer.attach(type, this, true);
+            stream = peer.attach(type, this, extensions);
             listener.opened();
         }
         if (post.bytes > 0) {

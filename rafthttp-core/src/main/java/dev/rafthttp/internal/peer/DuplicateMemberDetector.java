@@ -111,9 +111,7 @@ final class DuplicateMemberDetector {
         StreamOrigin rival = null;
         if (present != null && !present.isSameProcessAs(origin) && !contested) {
             losers = want(present, now);
-            rival = isProved(present) || (present.isOtherThan(origin) && isAlive.test(type, direction))
-                    ? present
-                    : null;
+            rival = isProved(present) || (present.isOtherThan(origin) && isAlive(present)) ? present : null;
         }
         if (contested) {
             rival = rivalOf(origin, holderOf(slot), now);
@@ -135,6 +133,13 @@ final class DuplicateMemberDetector {
     /** A probe of the peer's URL was answered, with this digest of an instance or without one. */
     void provedBy(@Nullable String digest) {
         provedDigest = digest;
+    }
+
+    /** Any of its streams shows that, because an idle msgapp stream is silent for seconds. */
+    private boolean isAlive(StreamOrigin process) {
+        return holders.entrySet().stream()
+                .anyMatch(each -> each.getValue().maySameProcessAs(process)
+                        && isAlive.test(each.getKey().type, each.getKey().direction));
     }
 
     private boolean isProved(StreamOrigin origin) {

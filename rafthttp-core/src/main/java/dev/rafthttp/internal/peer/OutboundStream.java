@@ -14,6 +14,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,11 @@ public final class OutboundStream {
     private final FrameEncoder encoder;
     private final boolean acknowledged;
     private final long heartbeatNanos;
+    private final long idleHeartbeatNanos;
+
+    /** For how long after a message another one is expected, with which a link heartbeat can share its packet. 0 unless quiet. */
+    private final long rideNanos;
+
     private final long timeoutNanos;
     private final StreamCounters counters;
     private final BatchCounter sent;
@@ -88,6 +94,8 @@ public final class OutboundStream {
     private long batchStartNanos;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
+    /** Also true at first, because the reader takes the stream for open only when it has brought something. */
+    private boolean hasSentSinceHeartbeat = true;
 
     /** When the last acknowledgement came; without acknowledgements, when the last write began. */
     private long lastProgressNanos;
@@ -102,7 +110,8 @@ public final class OutboundStream {
             Clock clock,
             StreamSink sink,
             FrameEncoder encoder,
-            boolean acknowledged) {
+            boolean acknowledged,
+            Extensions extensions) {
         this.listener = listener;
         this.mailbox = mailbox;
         this.type = type;
@@ -114,6 +123,8 @@ public final class OutboundStream {
         this.timeoutNanos = (acknowledged ? config.streamTimeout() : config.readTimeout()).toNanos();
         this.heartbeatNanos =
                 acknowledged ? config.linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
+        this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos), config);
+        this.rideNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
         this.counters = new StreamCounters(stats, type.lane(), acknowledged);
         this.sent = new BatchCounter(type.lane(), stats::sent);
     }
@@ -123,6 +134,7 @@ public final class OutboundStream {
         state = State.OPEN;
         lastProgressNanos = clock.nanoTime();
         lastHeartbeatNanos = lastProgressNanos;
+        batchStartNanos = lastProgressNanos - rideNanos;
     }
 
     private void post(Runnable event) {
@@ -160,6 +172,7 @@ public final class OutboundStream {
         }
         if (heartbeatDue) {
             heartbeatDue = false;
+            hasSentSinceHeartbeat = batchMessages > 0;
             encoder.encodeLinkHeartbeat(batch);
             counters.linkHeartbeatSent(clock.nanoTime());
         }
@@ -169,6 +182,7 @@ public final class OutboundStream {
     private void encode(Message message) {
         if (batchMessages++ == 0) {
             batchStartNanos = clock.nanoTime();
+            hasSentSinceHeartbeat = true;
         }
         if (message.getType() == MessageType.MsgApp) {
             batchMsgApps++;
@@ -234,6 +248,11 @@ public final class OutboundStream {
         return lastProgressNanos;
     }
 
+    /** How much longer than usual the other end may be silent, because link heartbeats back off. */
+    long idleAllowanceNanos() {
+        return idleHeartbeatNanos - heartbeatNanos;
+    }
+
     /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
         if (newest.getAndSet(ack) == null) {
@@ -277,10 +296,15 @@ public final class OutboundStream {
         if (mayCut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
             String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
             listener.ended(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
-        } else if (now - lastHeartbeatNanos >= heartbeatNanos) {
+        } else if (heartbeatDue) {
+            listener.changed();
+        } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
             lastHeartbeatNanos = now;
             heartbeatDue = true;
-            listener.changed();
+            // While messages flow, it waits for the next one, but only until the next tick.
+            if (!hasSentSinceHeartbeat || rideNanos == 0 || now - batchStartNanos >= rideNanos) {
+                listener.changed();
+            }
         }
     }
 

@@ -12,6 +12,7 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
@@ -29,6 +30,7 @@ import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import java.net.URI;
@@ -206,15 +208,18 @@ public final class Peer {
         boolean isHeard = inboundSilence < environment.config().readTimeout().toNanos();
         message.tick(now, mayCut, isHeard);
         mailbox.execute(() -> {
-            watch(
-                    dialect == Dialect.PUSH
-                            ? Math.min(msgApp.silenceNanos(now), message.silenceNanos(now))
-                            : inboundSilence,
-                    mayCut);
+            watch(dialect == Dialect.PUSH ? outboundSilence(now) : inboundSilence, mayCut);
             inbound.values().forEach(lane -> lane.tick(now, mayCut));
             stats.evaluate();
         });
         msgApp.tick(now, mayCut, isHeard);
+    }
+
+    private long outboundSilence(long now) {
+        long ofMessages = message.silenceNanos(now);
+        return ofMessages == Long.MAX_VALUE
+                ? msgApp.unusualSilenceNanos(now)
+                : Math.min(ofMessages, msgApp.silenceNanos(now));
     }
 
     /** Reports a peer that is silent on all streams that should bring something, long before they are closed. */
@@ -363,8 +368,21 @@ public final class Peer {
      * @param acknowledged whether the peer sends acknowledgements. If it does, silence means that it is dead
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
+        return attach(type, sink, acknowledged, Extensions.NONE);
+    }
+
+    /** The same for a push stream with extensions. */
+    public OutboundStream attach(StreamType type, StreamSink sink, Extensions extensions) {
+        return attach(type, sink, true, extensions);
+    }
+
+    private OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged, Extensions extensions) {
         stats.batched(type, sink instanceof BatchSender);
-        return writer(type).attach(sink, encoder(type), acknowledged);
+        stats.negotiated(
+                type.lane(), extensions.hasChecksums(), extensions.compression().map(Compression::name));
+        StreamSink wrapped =
+                extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats, type.lane()) : sink;
+        return writer(type).attach(wrapped, encoder(type), acknowledged, extensions);
     }
 
     /** Whether a stream that this member writes is attached to a lane. */
@@ -386,10 +404,18 @@ public final class Peer {
                 : new MessageEncoder();
     }
 
-    private FrameDecoder decoder(StreamType type) {
-        return type == StreamType.MSGAPP
+    private FrameDecoder decoder(StreamType type, Extensions extensions) {
+        FrameDecoder frames = type == StreamType.MSGAPP
                 ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits(), received)
                 : new MessageDecoder(limits(), received);
+        return extensions.hasBlocks()
+                ? new BlockDecoder(
+                        frames,
+                        extensions.hasChecksums(),
+                        extensions.compression(),
+                        received,
+                        () -> stats.checksumMismatch(type.lane()))
+                : frames;
     }
 
     private FrameLimits limits() {
@@ -478,17 +504,26 @@ public final class Peer {
      * @throws PeerUnreachableException if this peer has been removed meanwhile
      */
     public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence) {
-        return accept(type, stream, maxSilence, DialNumber.NONE);
+        return accept(type, stream, maxSilence, DialNumber.NONE, Extensions.NONE);
     }
 
     /** The same for a stream that the peer has dialled. It is closed instead if a later dial has overtaken it. */
-    public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence, DialNumber dial) {
+    public StreamReceiver accept(
+            StreamType type, InboundStream stream, Duration maxSilence, DialNumber dial, Extensions extensions) {
         if (closed) {
             throw new PeerUnreachableException("peer " + id + " has been removed");
         }
         InboundLane lane = inbound(type);
         StreamReceiver receiver = new StreamReceiver(
-                inbox, stats, lane, mailbox, decoder(type), stream, environment.scheduler(), maxSilence.toNanos());
+                inbox,
+                stats,
+                lane,
+                mailbox,
+                decoder(type, extensions),
+                extensions,
+                stream,
+                environment.scheduler(),
+                maxSilence.toNanos());
         mailbox.execute(() -> lane.accepted(receiver, dial));
         return receiver;
     }
@@ -498,9 +533,9 @@ public final class Peer {
      *
      * @param id by which its later posts name it
      */
-    public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial) {
+    public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial, Extensions extensions) {
         BatchReceiver receiver = new BatchReceiver(
-                environment, stream -> accept(type, stream, environment.config().streamTimeout(), dial));
+                environment, stream -> accept(type, stream, environment.config().streamTimeout(), dial, extensions));
         batches.values().removeIf(BatchReceiver::isClosed);
         batches.put(type + id, receiver);
         return receiver;
@@ -629,6 +664,11 @@ public final class Peer {
     /** The peer has announced its version, in a request for a stream or in its response to one. */
     public void versionAnnounced(ServerVersion version) {
         stats.versionAnnounced(version);
+    }
+
+    /** Whether the link heartbeats of streams measure the round trip, so that probes need not. */
+    public boolean hasStreamRoundTrips() {
+        return stats.hasStreamRoundTrips();
     }
 
     /** Keeps the result of a probe. */

@@ -48,6 +48,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final Mailbox mailbox;
     private final StreamType type;
     private final FrameDecoder decoder;
+    private final Extensions extensions;
     private final InboundStream stream;
     private final DeliveryPermit permit;
     private final Clock clock;
@@ -109,6 +110,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             InboundLane lane,
             Mailbox mailbox,
             FrameDecoder decoder,
+            Extensions extensions,
             InboundStream stream,
             Clock clock,
             long maxSilenceNanos) {
@@ -118,6 +120,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.mailbox = mailbox;
         this.type = lane.type();
         this.decoder = decoder;
+        this.extensions = extensions;
         this.stream = stream;
         this.permit = lane.permit();
         this.received = new BatchCounter(type.lane(), stats::received);
@@ -161,6 +164,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             hold(pending);
             return false;
         }
+        if (decoder.hasYielded()) {
+            resume();
+            return false;
+        }
         waitingSinceNanos = clock.nanoTime();
         receiving = false;
         return true;
@@ -178,7 +185,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      * @param isFull whether the stream uses {@link Protocol#FULL_ACKS}
      */
     public AckWriter acknowledgeTo(AckWriter.Output output, boolean isFull, TransportConfig config) {
-        AckWriter writer = new AckWriter(output, this, isFull, config, clock, mailbox);
+        AckWriter writer = new AckWriter(output, this, isFull, extensions, config, clock, mailbox);
         acks = writer;
         return writer;
     }

@@ -65,6 +65,7 @@ final class StreamWriter {
     private volatile long lastWriteNanos;
     private volatile long underWay;
     private volatile long heardNanos;
+    private volatile long idleAllowanceNanos;
 
     private @Nullable OutboundStream current;
 
@@ -209,8 +210,12 @@ final class StreamWriter {
      * @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead
      */
     OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
-        OutboundStream stream =
-                new OutboundStream(new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged);
+        return attach(sink, encoder, acknowledged, Extensions.NONE);
+    }
+
+    OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions) {
+        OutboundStream stream = new OutboundStream(
+                new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged, extensions);
         mailbox.execute(() -> adopt(stream));
         return stream;
     }
@@ -226,6 +231,7 @@ final class StreamWriter {
         }
         current = stream;
         heardNanos = clock.nanoTime();
+        idleAllowanceNanos = stream.idleAllowanceNanos();
         phase = Phase.ATTACHED;
         writesInARow = 0;
         stream.opened();
@@ -330,6 +336,11 @@ final class StreamWriter {
     /** For how long a push stream has had no acknowledgement; {@link Long#MAX_VALUE} if none is attached. */
     long silenceNanos(long nowNanos) {
         return isAttached() ? nowNanos - heardNanos : Long.MAX_VALUE;
+    }
+
+    /** As {@link #silenceNanos}, less what is normal for an idle stream. */
+    long unusualSilenceNanos(long nowNanos) {
+        return isAttached() ? nowNanos - heardNanos - idleAllowanceNanos : Long.MAX_VALUE;
     }
 
     /** The lane at this moment. */

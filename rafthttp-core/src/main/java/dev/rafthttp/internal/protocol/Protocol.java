@@ -105,6 +105,15 @@ public final class Protocol {
      */
     public static final String FULL_ACKS = "full-acks";
 
+    /** An {@linkplain #EXTENSIONS extension}: link heartbeats and acknowledgements back off while little flows. */
+    public static final String QUIET = "quiet";
+
+    /** An {@linkplain #EXTENSIONS extension}: the frames are wrapped into blocks with checksums. The writer wants them. */
+    public static final String CRC32C = "crc32c";
+
+    /** The same, but the writer leaves it to the reader. */
+    public static final String CRC32C_OPTIONAL = "crc32c-optional";
+
     /** The member for which a stream is meant. */
     public static final String RAFT_TO = "X-Raft-To";
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import java.time.Instant;
@@ -19,7 +20,12 @@ final class LaneCounters {
     private final AtomicLong delivered = new AtomicLong();
     private final AtomicLong inDoubt = new AtomicLong();
     private final AtomicLongArray dropped = new AtomicLongArray(REASONS.length);
+    private final AtomicLong bytesBefore = new AtomicLong();
+    private final AtomicLong bytesAfter = new AtomicLong();
+    private final AtomicLong mismatches = new AtomicLong();
     private volatile @Nullable LaneFailure lastFailure;
+    private volatile boolean hasChecksums;
+    private volatile Optional<String> compression = Optional.empty();
 
     void sent(int messages) {
         sent.addAndGet(messages);
@@ -35,6 +41,20 @@ final class LaneCounters {
 
     void dropped(DropReason reason) {
         dropped.incrementAndGet(reason.ordinal());
+    }
+
+    void negotiated(boolean checksums, Optional<String> algorithm) {
+        hasChecksums = checksums;
+        compression = algorithm;
+    }
+
+    void compressed(int before, int after) {
+        bytesBefore.addAndGet(before);
+        bytesAfter.addAndGet(after);
+    }
+
+    void checksumMismatch() {
+        mismatches.incrementAndGet();
     }
 
     /** A dial or post failed, or a stream closed. */
@@ -79,6 +99,7 @@ final class LaneCounters {
                 dropped(),
                 roundTripP50,
                 roundTripP99,
-                Optional.ofNullable(lastFailure));
+                Optional.ofNullable(lastFailure),
+                new Encoding(hasChecksums, compression, bytesBefore.get(), bytesAfter.get(), mismatches.get()));
     }
 }

@@ -529,6 +529,26 @@ public class PeerStats {
         lane(type.lane()).batched = isBatched;
     }
 
+    /** What the stream that is about to be attached to a lane has, or the last snapshot. */
+    public void negotiated(Lane lane, boolean hasChecksums, Optional<String> compression) {
+        counters(lane).negotiated(hasChecksums, compression);
+    }
+
+    /** Bytes to the peer have passed a compressor, or have been passed through beside it. */
+    public void compressed(Lane lane, int before, int after) {
+        counters(lane).compressed(before, after);
+    }
+
+    /** Bytes from the peer were damaged on their way. */
+    public void checksumMismatch(Lane lane) {
+        counters(lane).checksumMismatch();
+    }
+
+    /** Whether the link heartbeats of streams measure the round trip, so that probes need not. */
+    public boolean hasStreamRoundTrips() {
+        return hasStreamRoundTrips;
+    }
+
     /** The peer was probed. */
     public void probed(ProbeStatus status) {
         probe = status;

@@ -20,7 +20,7 @@ class BatchReceiverTest {
 
     private final PeerBench bench = new PeerBench();
     private final BatchReceiver receiver =
-            bench.peer.acceptBatches(StreamType.MESSAGE, "one", new DialNumber("process", 2));
+            bench.peer.acceptBatches(StreamType.MESSAGE, "one", new DialNumber("process", 2), Extensions.NONE);
 
     /** The outcomes of a post: how many messages were consumed or are backpressured, or the refusal. */
     private List<String> post(Batch batch) {
@@ -135,7 +135,8 @@ class BatchReceiverTest {
         bench.raft.room().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
 
-        BatchReceiver newer = bench.peer.acceptBatches(StreamType.MESSAGE, "two", new DialNumber("process", 3));
+        BatchReceiver newer =
+                bench.peer.acceptBatches(StreamType.MESSAGE, "two", new DialNumber("process", 3), Extensions.NONE);
         bench.raft.room().release();
         bench.pass(1000);
 
@@ -161,8 +162,9 @@ class BatchReceiverTest {
         DialNumber earlier = new DialNumber("process", 1);
         List<Throwable> closed = new ArrayList<>();
 
-        bench.peer.accept(StreamType.MESSAGE, new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier);
-        BatchReceiver late = bench.peer.acceptBatches(StreamType.MESSAGE, "late", earlier);
+        bench.peer.accept(
+                StreamType.MESSAGE, new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier, Extensions.NONE);
+        BatchReceiver late = bench.peer.acceptBatches(StreamType.MESSAGE, "late", earlier, Extensions.NONE);
 
         assertThat(closed).hasSize(1);
         assertThat(late.isClosed()).isTrue();
@@ -172,7 +174,7 @@ class BatchReceiverTest {
 
     @Test
     void shouldReplaceTheStreamWhenARestartedProcessDialsWithALowerNumber() {
-        bench.peer.acceptBatches(StreamType.MESSAGE, "new", new DialNumber("restarted", 1));
+        bench.peer.acceptBatches(StreamType.MESSAGE, "new", new DialNumber("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
     }

@@ -13,6 +13,7 @@ import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Connector;
 import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
@@ -330,7 +331,8 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.streamTimeout(), dial);
+            StreamReceiver receiver =
+                    sender.accept(type, connection, far.owner.config.streamTimeout(), dial, Extensions.NONE);
             AckWriter acks = receiver.acknowledgeTo(far::write, hasFullAcks, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -433,7 +435,7 @@ final class Network {
             Optional<Peer> from = Optional.ofNullable(far.owner.peer(client.id));
             from.flatMap(known -> known.batches(type, id))
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
-                            .map(known -> known.acceptBatches(type, id, dial)))
+                            .map(known -> known.acceptBatches(type, id, dial, Extensions.NONE)))
                     .ifPresentOrElse(
                             stream -> stream.receive(batch, responder),
                             () -> responder.refuse(Refusal.UNKNOWN_STREAM, "unknown"));

@@ -5,6 +5,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.DialNumber;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
@@ -96,10 +97,15 @@ final class ServletStreamRequest implements StreamRequest {
     /** The request's body carries the peer's messages. */
     private void acceptPush() {
         StreamConnection stream = new StreamConnection(cutter, connection.getRemoteSocketAddress(), type, peer);
+        Extensions extensions = extensions();
         StreamReceiver receiver;
         try {
             receiver = peer.accept(
-                    type, stream, environment.config().streamTimeout(), DialNumber.of(core.getHeaders()::get));
+                    type,
+                    stream,
+                    environment.config().streamTimeout(),
+                    DialNumber.of(core.getHeaders()::get),
+                    extensions);
         } catch (PeerUnreachableException removedMeanwhile) {
             refuse(guard.peerIsGone(removedMeanwhile));
             return;
@@ -107,16 +113,13 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             log("peer {} at {} opened its {} stream{}");
             response().setContentType(Protocol.OCTETS);
-            boolean hasFullAcks = core.getHeaders().contains(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
-            if (hasFullAcks) {
-                response().setHeader(Protocol.EXTENSIONS, Protocol.FULL_ACKS);
-            }
+            name(extensions);
             Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
             if (Proxies.hasPassedOne(core.getHeaders())) {
                 response().setHeader(Protocol.PROXIED, "true");
             }
             guard.closeWhenUntrusted(peer, connection, over, receiver::close);
-            new InboundPushStream(exchange, core, stream, peer, receiver, hasFullAcks, environment).open();
+            new InboundPushStream(exchange, core, stream, peer, receiver, extensions.hasFullAcks(), environment).open();
         } catch (Error e) {
             // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
             receiver.close(e);
@@ -127,13 +130,26 @@ final class ServletStreamRequest implements StreamRequest {
     /** Later posts carry the peer's messages. Each is checked as this one was. */
     private void acceptBatches(String id) {
         try {
-            BatchReceiver stream = peer.acceptBatches(type, id, DialNumber.of(core.getHeaders()::get));
+            Extensions extensions = extensions();
+            BatchReceiver stream = peer.acceptBatches(type, id, DialNumber.of(core.getHeaders()::get), extensions);
+            name(extensions);
             log("peer {} at {} opened its {} stream as a series of posts{}");
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
         } catch (PeerUnreachableException removedMeanwhile) {
             refuse(guard.peerIsGone(removedMeanwhile));
         }
+    }
+
+    private Extensions extensions() {
+        return Extensions.pick(
+                environment.config(),
+                connection.isSecure(),
+                token -> core.getHeaders().contains(Protocol.EXTENSIONS, token));
+    }
+
+    private void name(Extensions extensions) {
+        extensions.header().ifPresent(tokens -> response().setHeader(Protocol.EXTENSIONS, tokens));
     }
 
     /** The response's body carries this member's messages. */

@@ -56,7 +56,8 @@ class DocumentsTest {
                 Map.of(DropReason.QUEUE_FULL, 6L),
                 7,
                 8,
-                Optional.of(new LaneFailure(NOW, "connection refused")));
+                Optional.of(new LaneFailure(NOW, "connection refused")),
+                PeerStatus.Encoding.NONE);
         PeerStatus peer = new PeerStatus(
                 MemberId.parse("b"),
                 List.of(URI.create("http://10.0.0.2:2380")),

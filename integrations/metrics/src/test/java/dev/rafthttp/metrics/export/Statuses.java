@@ -21,7 +21,8 @@ final class Statuses {
 
     /** Adds an active peer, of which three messages wait in each lane. */
     static PeerListener start(TransportListener transport, MemberId id) {
-        LaneStatus lane = new LaneStatus(true, false, 3, 300, 2, 10, 8, 0, Map.of(), 0, 0, Optional.empty());
+        LaneStatus lane = new LaneStatus(
+                true, false, 3, 300, 2, 10, 8, 0, Map.of(), 0, 0, Optional.empty(), PeerStatus.Encoding.NONE);
         PeerStatus status = new PeerStatus(
                 id,
                 List.of(),

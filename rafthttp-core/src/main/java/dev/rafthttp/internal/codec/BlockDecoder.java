@@ -1,0 +1,254 @@
+package dev.rafthttp.internal.codec;
+
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.codec.BlockHeader.Kind;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Compression;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a stream of blocks, and gives the frames in them to another decoder. No byte of a block is decompressed or decoded before its
+ * checksum is verified. Its buffers are charged before they exist, and no block can yield more than its kind allows.
+ *
+ * <p>Belongs to the thread that reads the stream, except for {@link #close}.
+ */
+public final class BlockDecoder implements FrameDecoder {
+    private static final ByteBuffer NONE = ByteBuffer.allocate(0);
+
+    private final FrameDecoder frames;
+    private final @Nullable CRC32C checksum;
+    private final Runnable mismatch;
+    private final MemoryBudget.Charge payloadCharge;
+    private final MemoryBudget.Charge outputCharge;
+    private final ReusedBuffer payloads;
+    private final ReusedBuffer outputs;
+    private final ByteBuffer header = ByteBuffer.allocate(BlockHeader.BYTES);
+    private final Pausing sink = new Pausing();
+
+    /** Used under this lock, so that it is not freed while it runs. Null if the stream has no compression. */
+    private final Compression.@Nullable Decompressor decompressor;
+
+    /** The kind of the block whose header has been read; null between two blocks. */
+    private @Nullable Kind kind;
+
+    private ByteBuffer payload = NONE;
+
+    /** Frames of the last block that have not been decoded. */
+    private ByteBuffer verified = NONE;
+
+    /** Guarded by this. */
+    private boolean closed;
+
+    private long offset;
+    private long blockOffset;
+
+    /** The bytes that have been decompressed since {@link #hasYielded} was true. */
+    private int sinceYield;
+
+    private boolean hasYielded;
+
+    /**
+     * @param frames is closed with this decoder
+     * @param mismatch counts a block that was damaged on its way
+     */
+    public BlockDecoder(
+            FrameDecoder frames,
+            boolean hasChecksums,
+            Optional<Compression> compression,
+            MemoryBudget budget,
+            Runnable mismatch) {
+        this.frames = frames;
+        this.mismatch = mismatch;
+        checksum = hasChecksums ? new CRC32C() : null;
+        payloadCharge = budget.open();
+        outputCharge = budget.open();
+        payloads = charged(payloadCharge);
+        outputs = charged(outputCharge);
+        decompressor = compression.map(Compression::newDecompressor).orElse(null);
+    }
+
+    private static ReusedBuffer charged(MemoryBudget.Charge charge) {
+        return new ReusedBuffer(bytes -> {
+            charge.release();
+            charge.cover(bytes);
+        });
+    }
+
+    @Override
+    public void decode(ByteBuffer in, FrameSink out) {
+        sink.next = out;
+        if (sink.isPaused && !verified.hasRemaining()) {
+            // Raft has taken the last message, whose memory this gives back.
+            frames.decode(verified, sink);
+        }
+        sink.isPaused = false;
+        // The caller has moved to a thread that may take long, if it had to.
+        boolean mayTakeLong = hasYielded;
+        hasYielded = false;
+        while (!sink.isPaused && (verified.hasRemaining() || collect(in))) {
+            if (!mayTakeLong && takesLong()) {
+                hasYielded = true;
+                sinceYield = 0;
+                return;
+            }
+            mayTakeLong = false;
+            if (!verified.hasRemaining()) {
+                open();
+            }
+            frames.decode(verified, sink);
+        }
+    }
+
+    /** Whether the next step decompresses much, or may complete a large message. */
+    private boolean takesLong() {
+        if (verified.hasRemaining()) {
+            return false;
+        }
+        int mostFrameBytes = kind == Kind.PLAIN ? payload.limit() : BlockHeader.SMALL_FRAME_BYTES;
+        return kind == Kind.COMPRESSED_LARGE
+                || sinceYield > BlockHeader.MAX_FRAME_BYTES
+                || frames.dueBytes(mostFrameBytes) > BlockHeader.MAX_FRAME_BYTES;
+    }
+
+    @Override
+    public boolean hasYielded() {
+        return hasYielded;
+    }
+
+    @Override
+    public int dueBytes(int arriving) {
+        return hasYielded ? Integer.MAX_VALUE : 0;
+    }
+
+    /** Returns whether a whole block has arrived. */
+    private boolean collect(ByteBuffer in) {
+        if (kind == null) {
+            if (!fill(header, in)) {
+                return false;
+            }
+            begin(BlockHeader.get(header));
+        }
+        return fill(payload, in);
+    }
+
+    private boolean fill(ByteBuffer target, ByteBuffer in) {
+        int count = Math.min(target.remaining(), in.remaining());
+        in.get(target.array(), target.position(), count);
+        target.position(target.position() + count);
+        offset += count;
+        return !target.hasRemaining();
+    }
+
+    private void begin(int value) {
+        blockOffset = offset - BlockHeader.BYTES;
+        verified = NONE;
+        if (!BlockHeader.isIntact(value)) {
+            throw damaged("the header of a block does not match its check bits");
+        }
+        Kind named = BlockHeader.kind(value);
+        int length = BlockHeader.length(value);
+        if (named == null) {
+            throw corrupt("a block of an unknown kind");
+        }
+        if (length == 0 || length > named.maxPayloadBytes) {
+            throw corrupt("a block of " + length + " bytes: expected 1 to " + named.maxPayloadBytes);
+        }
+        payload = payloads.take(length + (checksum == null ? 0 : BlockHeader.CHECKSUM_BYTES));
+        kind = named;
+    }
+
+    private void open() {
+        Kind opened = Objects.requireNonNull(kind);
+        payload.flip();
+        if (checksum != null) {
+            int length = payload.limit() - BlockHeader.CHECKSUM_BYTES;
+            checksum.update(header.array());
+            checksum.update(payload.array(), 0, length);
+            if (payload.getInt(length) != (int) checksum.getValue()) {
+                throw damaged("a block of " + length + " bytes does not match its checksum");
+            }
+            payload.limit(length);
+        }
+        kind = null;
+        header.clear();
+        verified = opened == Kind.PLAIN ? payload : decompress(opened.maxFrameBytes);
+    }
+
+    private synchronized ByteBuffer decompress(int limit) {
+        if (closed) {
+            throw new PeerUnreachableException("the stream has been closed");
+        }
+        if (decompressor == null) {
+            throw corrupt("a compressed block, but the stream has no compression");
+        }
+        // One byte more shows that the limit is exceeded.
+        ByteBuffer output = outputs.take(limit + 1);
+        try {
+            decompressor.decompress(payload, output);
+        } catch (IOException e) {
+            throw new CorruptFrameException(blockOffset, "a block cannot be decompressed: " + e.getMessage(), e);
+        }
+        if (!output.hasRemaining()) {
+            throw new FrameTooLargeException("the block at offset " + blockOffset
+                    + " decompresses to more than the limit of " + limit + " bytes");
+        }
+        sinceYield += output.position();
+        return output.flip();
+    }
+
+    private CorruptFrameException damaged(String what) {
+        mismatch.run();
+        return corrupt(what + ": it was altered on its way");
+    }
+
+    private CorruptFrameException corrupt(String what) {
+        return new CorruptFrameException(blockOffset, what);
+    }
+
+    @Override
+    public boolean isAtFrameBoundary() {
+        return header.position() == 0 && !verified.hasRemaining() && frames.isAtFrameBoundary();
+    }
+
+    /** Counts the bytes of blocks. The offsets in the errors of the other decoder count those of frames. */
+    @Override
+    public long offset() {
+        return offset;
+    }
+
+    @Override
+    public synchronized void close() {
+        frames.close();
+        payloadCharge.close();
+        outputCharge.close();
+        if (decompressor != null && !closed) {
+            decompressor.close();
+        }
+        closed = true;
+    }
+
+    /** Notes that the sink wants no more. */
+    private static final class Pausing implements FrameSink {
+        private @Nullable FrameSink next;
+        private boolean isPaused;
+
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            isPaused = !Objects.requireNonNull(next).message(message, encodedBytes);
+            return !isPaused;
+        }
+
+        @Override
+        public void linkHeartbeat() {
+            Objects.requireNonNull(next).linkHeartbeat();
+        }
+    }
+}

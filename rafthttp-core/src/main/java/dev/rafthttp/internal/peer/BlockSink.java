@@ -1,0 +1,134 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.codec.BlockEncoder;
+import dev.rafthttp.internal.codec.CompressionPolicy;
+import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.FatalErrors;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Wraps each piece of a stream into a block, and writes that to the stream's real sink. No piece waits for another. A large one is
+ * compressed on the executor, because the caller is Raft's thread or one that all lanes share.
+ *
+ * <p>One write at a time. Any thread may close it; the compressor is freed by whoever uses it last.
+ */
+final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
+    private final StreamSink sink;
+    private final BlockEncoder encoder;
+    private final @Nullable CompressionPolicy policy;
+    private final PeerEnvironment environment;
+    private final PeerStats stats;
+    private final Lane lane;
+
+    // These belong to the write under way.
+    private @Nullable WriteCompletion completion;
+    private long writeStartNanos;
+
+    // Guarded by this.
+    private boolean isEncoding;
+    private boolean closed;
+
+    BlockSink(StreamSink sink, Extensions extensions, PeerEnvironment environment, PeerStats stats, Lane lane) {
+        this.sink = sink;
+        this.environment = environment;
+        this.stats = stats;
+        this.lane = lane;
+        policy = extensions.compression().isPresent() ? new CompressionPolicy(now()) : null;
+        encoder = new BlockEncoder(extensions.hasChecksums(), extensions.compression());
+    }
+
+    private long now() {
+        return environment.scheduler().nanoTime();
+    }
+
+    @Override
+    public void write(ByteBuffer piece, WriteCompletion done) {
+        boolean compresses = policy != null && policy.compresses(piece.remaining(), now());
+        if (compresses && BlockEncoder.isLarge(piece.remaining())) {
+            environment.executor().execute(() -> write(piece, true, done));
+        } else {
+            write(piece, compresses, done);
+        }
+    }
+
+    private void write(ByteBuffer piece, boolean compresses, WriteCompletion done) {
+        int before = piece.remaining();
+        long start = compresses ? now() : 0;
+        ByteBuffer block;
+        try {
+            block = encode(piece, compresses);
+        } catch (IOException | RuntimeException | Error e) {
+            FatalErrors.report(e);
+            done.failed(e);
+            return;
+        }
+        if (policy == null) {
+            sink.write(block, done);
+            return;
+        }
+        completion = done;
+        writeStartNanos = now();
+        if (compresses) {
+            policy.compressed(before, block.remaining(), start, writeStartNanos);
+        }
+        stats.compressed(lane, before, block.remaining());
+        sink.write(block, this);
+    }
+
+    private ByteBuffer encode(ByteBuffer piece, boolean compresses) throws IOException {
+        if (!compresses) {
+            return encoder.encode(piece, false);
+        }
+        synchronized (this) {
+            if (closed) {
+                throw new PeerUnreachableException("the stream has been closed");
+            }
+            isEncoding = true;
+        }
+        try {
+            return encoder.encode(piece, true);
+        } finally {
+            synchronized (this) {
+                isEncoding = false;
+                if (closed) {
+                    encoder.close();
+                }
+            }
+        }
+    }
+
+    @Override
+    public void succeeded() {
+        Objects.requireNonNull(policy).waited(now() - writeStartNanos);
+        Objects.requireNonNull(completion).succeeded();
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        Objects.requireNonNull(completion).failed(cause);
+    }
+
+    @Override
+    public void end() {
+        free();
+        sink.end();
+    }
+
+    @Override
+    public void close(Throwable cause) {
+        free();
+        sink.close(cause);
+    }
+
+    private synchronized void free() {
+        if (!closed && !isEncoding) {
+            encoder.close();
+        }
+        closed = true;
+    }
+}
