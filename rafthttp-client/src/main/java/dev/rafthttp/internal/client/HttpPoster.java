@@ -4,11 +4,13 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
@@ -28,9 +30,11 @@ final class HttpPoster implements Poster {
     private final RequestHeaders headers;
     private final MemberId peer;
     private final LongSupplier idleNanos;
+    private final boolean hasChecksums;
 
     /** @param idleNanos gives the silence after which the connection of a post counts as dead */
-    HttpPoster(HttpClient http, RequestHeaders headers, MemberId peer, LongSupplier idleNanos) {
+    HttpPoster(HttpClient http, RequestHeaders headers, MemberId peer, boolean hasChecksums, LongSupplier idleNanos) {
+        this.hasChecksums = hasChecksums;
         this.idleNanos = idleNanos;
         this.http = http;
         this.headers = headers;
@@ -44,18 +48,23 @@ final class HttpPoster implements Poster {
                     + " before the transport is started, or after it is closed"));
             return;
         }
+        List<ByteBuffer> body = List.of(Buffers.split(ByteBuffer.wrap(message.toByteArray())));
         http.newRequest(base)
                 .tag(peer)
                 .method(HttpMethod.POST)
                 .path(Protocol.PIPELINE_PATH)
                 .headers(headers)
+                .headers(fields -> {
+                    if (hasChecksums) {
+                        fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body));
+                    }
+                })
                 .idleTimeout(idleNanos.getAsLong(), TimeUnit.NANOSECONDS)
                 // At this event Jetty has a connection, and writes next.
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
-                .body(new ByteBufferRequestContent(
-                        Protocol.PROTOBUF, Buffers.split(ByteBuffer.wrap(message.toByteArray()))))
+                .body(new ByteBufferRequestContent(Protocol.PROTOBUF, body))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
                     @Override
                     public void onComplete(Result result) {

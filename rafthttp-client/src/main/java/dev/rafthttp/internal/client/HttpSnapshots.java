@@ -111,7 +111,7 @@ final class HttpSnapshots implements SnapshotClient {
         return () -> abortable.abort(new PeerUnreachableException("the request has been given up"));
     }
 
-    private static void describe(UploadRequest asked, HttpFields.Mutable fields) {
+    private void describe(UploadRequest asked, HttpFields.Mutable fields) {
         if (asked instanceof Offer offer) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
                     .put(UploadHeaders.SNAPSHOT, UploadHeaders.snapshot(offer));
@@ -122,6 +122,11 @@ final class HttpSnapshots implements SnapshotClient {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
                     .put(UploadHeaders.OFFSET, part.offset())
                     .put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(part.crc32c()));
+            if (part.isCompressed()) {
+                fields.put(
+                        UploadHeaders.CONTENT_ENCODING,
+                        environment.config().compression().orElseThrow().name());
+            }
         } else if (asked instanceof Complete complete) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.TRUE)
                     .put(UploadHeaders.OFFSET, complete.length())

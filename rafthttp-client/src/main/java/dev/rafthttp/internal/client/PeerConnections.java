@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
@@ -37,7 +38,12 @@ final class PeerConnections {
                 urls,
                 dialect,
                 remote,
-                new HttpPoster(http, headers, id, () -> peer().detector().closeNanos(readNanos)));
+                new HttpPoster(
+                        http,
+                        headers,
+                        id,
+                        dialect == Dialect.PUSH && environment.config().checksums() != Checksums.OFF,
+                        () -> peer().detector().closeNanos(readNanos)));
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(

@@ -79,6 +79,7 @@ class HttpPosterTest {
                         .containsExactlyInAnyOrder(
                                 "Host: 127.0.0.1:" + peer.url().getPort(),
                                 "Content-Type: application/protobuf",
+                                "Content-Digest: crc32c=:3EJBMQ==:",
                                 "Content-Length: " + heartbeat(7).getSerializedSize(),
                                 "X-Server-From: a1",
                                 "X-Server-Version: 3.6.0",

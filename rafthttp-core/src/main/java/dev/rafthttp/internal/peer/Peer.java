@@ -586,6 +586,11 @@ public final class Peer {
         stats.droppedReceived(Lane.PIPELINE, m, reason);
     }
 
+    /** Counts a post or a part of the peer that did not match its checksum. */
+    public void damagedPost() {
+        stats.checksumMismatch(Lane.PIPELINE);
+    }
+
     /** Counts a request that came in this peer's name without its certificate, and was refused. */
     public void impersonated() {
         stats.impersonated();

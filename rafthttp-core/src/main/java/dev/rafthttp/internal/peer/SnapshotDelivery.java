@@ -8,6 +8,7 @@ import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.net.URI;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -68,6 +69,15 @@ public final class SnapshotDelivery {
         if (begun.compareAndSet(false, true)) {
             stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
+    }
+
+    /** It goes as an upload, which has checksums, and perhaps compression. */
+    public void negotiated(Optional<String> compression) {
+        stats.negotiated(Lane.PIPELINE, true, compression);
+    }
+
+    public void compressed(int before, int after) {
+        stats.compressed(Lane.PIPELINE, before, after);
     }
 
     /** More bytes of the message or data were handed to the network. */

@@ -23,6 +23,7 @@ import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.SnapshotStoreException;
 import java.io.IOException;
@@ -194,7 +195,13 @@ final class InboundUpload {
                 id,
                 file.length(),
                 file.digest(),
-                UploadRequest.maxPartBytes(environment.received().maxBytes()));
+                maxPartBytes(),
+                environment.config().compression().map(Compression::name).stream()
+                        .toList());
+    }
+
+    private int maxPartBytes() {
+        return UploadRequest.maxPartBytes(environment.received().maxBytes());
     }
 
     // Parts.
@@ -204,9 +211,10 @@ final class InboundUpload {
         String range = "bytes " + part.offset() + " to " + end + " of the snapshot of term "
                 + Long.toUnsignedString(term) + " and index " + Long.toUnsignedString(index);
         if (!part.isIntact()) {
+            sender.damagedPost();
             receipt.meter().retried(RetryReason.DAMAGED, range + " do not match their checksum");
             responder.accept(new Refused(Refusal.PART_DAMAGED, range));
-        } else if (announced >= 0 && end > announced) {
+        } else if (announced >= 0 && end > announced && !part.isCompressed()) {
             responder.accept(new Refused(Refusal.INVALID_UPLOAD, range + " came, but it has " + announced));
         } else if (phase != Phase.OPEN
                 || part.offset() < file.length()
@@ -234,11 +242,17 @@ final class InboundUpload {
     }
 
     private void append(Part part) throws IOException {
-        int bytes = part.bytes();
+        List<ByteBuffer> content =
+                PartCompressor.contentOf(part, environment.config().compression(), maxPartBytes());
+        int bytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
+        if (announced >= 0 && file.length() + bytes > announced) {
+            throw new UploadRefusedException(
+                    Refusal.INVALID_UPLOAD, "the part at byte " + part.offset() + " ends after byte " + announced);
+        }
         if (bytes > allowance) {
             allowance = Math.min(folder.requireFree(bytes), STRIDE_BYTES);
         }
-        for (ByteBuffer piece : part.body()) {
+        for (ByteBuffer piece : content) {
             file.append(piece);
         }
         allowance -= bytes;

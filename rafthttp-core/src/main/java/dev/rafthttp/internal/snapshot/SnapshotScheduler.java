@@ -74,6 +74,13 @@ public final class SnapshotScheduler {
         return Math.max(0, wait);
     }
 
+    /** Fewer bytes are sent than were reserved, because they have been compressed. */
+    synchronized void refund(int bytes) {
+        if (bytesPerSecond > 0) {
+            usedUntilNanos -= Math.min(MAX_PIECE_NANOS, (long) (1e9 * bytes / bytesPerSecond));
+        }
+    }
+
     /** A snapshot's place in the queue. */
     final class Ticket {
         private final Object key;

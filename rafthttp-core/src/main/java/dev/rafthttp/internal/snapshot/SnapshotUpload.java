@@ -25,11 +25,14 @@ import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.AsyncSnapshotData;
+import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +100,9 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     /** The response to the last offer; null until one is accepted. */
     private @Nullable Accepted upload;
+
+    /** Null unless the receiver has the algorithm of this member. */
+    private @Nullable PartCompressor compressor;
 
     /** The offset of the next part. */
     private long sent;
@@ -202,7 +208,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         if (phase == Phase.MATCH || phase == Phase.SEND) {
             read();
         } else if (phase != Phase.OVER && pause == null && inFlight.isEmpty()) {
-            start(controlRequest());
+            start(controlRequest(), 0);
         }
     }
 
@@ -281,6 +287,14 @@ final class SnapshotUpload implements SnapshotTransfer {
         upload = accepted;
         delivery.begun();
         window.limitParts(accepted.maxPartBytes());
+        Optional<Compression> agreed = environment
+                .config()
+                .compression()
+                .filter(own -> accepted.encodings().contains(own.name()));
+        freeCompressor();
+        compressor = agreed.map(algorithm -> new PartCompressor(algorithm, scheduler))
+                .orElse(null);
+        delivery.negotiated(agreed.map(Compression::name));
         phase = Phase.MATCH;
     }
 
@@ -335,15 +349,33 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private void sendParts() {
         while (pause == null && window.allows(inFlight.size(), sent - buffer.start()) && reserveNext()) {
-            Part part = Part.of(accepted().id(), sent, buffer.slice(sent, sent + reserved));
-            delivery.wrote(reserved);
+            Part part = nextPart();
+            delivery.wrote(part.bytes());
+            start(part, reserved);
             sent += reserved;
             reserved = 0;
-            start(part);
         }
         if (buffer.isAllRead() && buffer.start() == buffer.end()) {
             meter.enter(State.COMPLETING);
             phase = Phase.COMPLETE;
+        }
+    }
+
+    private Part nextPart() {
+        List<ByteBuffer> content = buffer.slice(sent, sent + reserved);
+        if (compressor == null) {
+            return Part.of(accepted().id(), sent, content);
+        }
+        Part part = compressor.partOf(accepted().id(), sent, content);
+        delivery.compressed(reserved, part.bytes());
+        pacing.refund(reserved - part.bytes());
+        return part;
+    }
+
+    private void freeCompressor() {
+        if (compressor != null) {
+            compressor.close();
+            compressor = null;
         }
     }
 
@@ -392,22 +424,27 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     // Requests.
 
-    private void start(UploadRequest request) {
+    private void start(UploadRequest request, int contentBytes) {
         if (inFlight.isEmpty()) {
             heardNanos = scheduler.nanoTime();
         }
-        Exchange exchange = new Exchange(request);
+        Exchange exchange = new Exchange(request, contentBytes);
         inFlight.add(exchange);
         exchange.abort = client.request(delivery.url(), request, exchange);
     }
 
     private final class Exchange implements SnapshotClient.Outcome {
         private final UploadRequest request;
+
+        /** Of a part, before compression. */
+        private final int contentBytes;
+
         private final long startNanos = scheduler.nanoTime();
         private Cancellable abort = Cancellable.NONE;
 
-        Exchange(UploadRequest request) {
+        Exchange(UploadRequest request, int contentBytes) {
             this.request = request;
+            this.contentBytes = contentBytes;
         }
 
         private void ended(Runnable event) {
@@ -422,7 +459,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         @Override
         public void responded(UploadResponse response) {
             long took = scheduler.nanoTime() - startNanos;
-            ended(() -> onResponse(request, response, took));
+            ended(() -> onResponse(request, contentBytes, response, took));
         }
 
         @Override
@@ -446,8 +483,8 @@ final class SnapshotUpload implements SnapshotTransfer {
         @Override
         public void failed(RaftTransportException cause) {
             ended(() -> {
-                if (cause instanceof FrameTooLargeException && request instanceof Part part) {
-                    window.limitParts(part.bytes() / 2);
+                if (cause instanceof FrameTooLargeException && request instanceof Part) {
+                    window.limitParts(contentBytes / 2);
                     retry(RetryReason.PART_TOO_LARGE, cause);
                 } else {
                     retry(RetryReason.CONNECTION, cause);
@@ -456,7 +493,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         }
     }
 
-    private void onResponse(UploadRequest request, UploadResponse response, long tookNanos) {
+    private void onResponse(UploadRequest request, int contentBytes, UploadResponse response, long tookNanos) {
         if (response == Status.PENDING) {
             workNanos = scheduler.nanoTime();
             pause = new Pause(MIN_PAUSE_NANOS);
@@ -465,9 +502,9 @@ final class SnapshotUpload implements SnapshotTransfer {
             onAccepted(accepted);
         } else if (request instanceof Part part) {
             patience = 1;
-            window.confirmed(part.bytes(), tookNanos);
+            window.confirmed(contentBytes, tookNanos);
             // The receiver appends in order, so it has the parts before this one too.
-            long stored = Math.max(buffer.start(), part.offset() + part.bytes());
+            long stored = Math.max(buffer.start(), part.offset() + contentBytes);
             meter.add(stored - buffer.start());
             reached(stored);
         } else if (request instanceof Complete) {
@@ -488,7 +525,8 @@ final class SnapshotUpload implements SnapshotTransfer {
                 phase = Phase.OFFER;
                 retry(RetryReason.DAMAGED, cause);
             }
-            case UNKNOWN_UPLOAD, OFFSET_MISMATCH -> {
+            // A receiver that has restarted without compression objects to that first.
+            case UNKNOWN_UPLOAD, OFFSET_MISMATCH, BODY_ENCODED -> {
                 phase = Phase.OFFER;
                 retry(RetryReason.UPLOAD_LOST, cause);
             }
@@ -587,6 +625,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     private void stop() {
         phase = Phase.OVER;
         ticks.cancel();
+        freeCompressor();
         abortRequests();
     }
 

@@ -3,10 +3,13 @@ package dev.rafthttp.internal.snapshot;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.util.LogText;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -27,6 +30,11 @@ public final class UploadHeaders {
     public static final String LIMIT = "Upload-Limit";
     public static final String CONTENT_DIGEST = "Content-Digest";
     public static final String REPR_DIGEST = "Repr-Digest";
+
+    /** In the response to an offer, as in RFC 7694: how parts may be compressed. */
+    public static final String ACCEPT_ENCODING = "Accept-Encoding";
+
+    public static final String CONTENT_ENCODING = "Content-Encoding";
 
     /** The content type of a part. */
     public static final String PARTIAL_UPLOAD = "application/partial-upload";
@@ -77,6 +85,20 @@ public final class UploadHeaders {
                                 .array()) + ":";
     }
 
+    /** The value of {@link #CONTENT_DIGEST} for a body, such as that of a post. */
+    public static String crc32c(List<ByteBuffer> body) {
+        return crc32c(Part.of("", 0, body).crc32c());
+    }
+
+    /** Whether a body has a CRC32C in {@link #CONTENT_DIGEST} that is not its own. Other algorithms are ignored. */
+    public boolean isDamaged(List<ByteBuffer> body) {
+        String value = header.apply(CONTENT_DIGEST);
+        return value != null
+                && value.contains("crc32c")
+                && !(CRC32C.matcher(value).matches()
+                        && checksum() == Part.of("", 0, body).crc32c());
+    }
+
     public static String sha256(ByteString digest) {
         return "sha-256=:" + Base64.getEncoder().encodeToString(digest.toByteArray()) + ":";
     }
@@ -97,8 +119,15 @@ public final class UploadHeaders {
     public Accepted accepted() {
         long limit = Long.parseLong(
                 match(LIMIT, MAX_APPEND_SIZE, "max-append-size=BYTES").group(1));
-        return new Accepted(match("Location", LOCATION, location("ID")).group(1), offset(), digest(STORED_DIGEST), (int)
-                Math.min(limit, UploadRequest.MAX_PART_BYTES));
+        return new Accepted(
+                match("Location", LOCATION, location("ID")).group(1),
+                offset(),
+                digest(STORED_DIGEST),
+                (int) Math.min(limit, UploadRequest.MAX_PART_BYTES),
+                List.of(Objects.requireNonNullElse(header.apply(ACCEPT_ENCODING), "")
+                        .strip()
+                        .toLowerCase(Locale.ROOT)
+                        .split("\\s*,\\s*")));
     }
 
     /** Whether a {@code PATCH} completes its upload. */

@@ -40,8 +40,19 @@ public sealed interface UploadRequest {
      * The bytes from an offset on.
      *
      * @param body its positions are never changed
+     * @param isCompressed whether the body is compressed, by itself, with the algorithm of both ends. The checksum is that of the body
      */
-    record Part(String id, long offset, int crc32c, List<ByteBuffer> body) implements ToUpload {
+    record Part(String id, long offset, int crc32c, List<ByteBuffer> body, boolean isCompressed) implements ToUpload {
+        /** A part that is not compressed. */
+        public Part(String id, long offset, int crc32c, List<ByteBuffer> body) {
+            this(id, offset, crc32c, body, false);
+        }
+
+        /** The same bytes, marked as compressed. */
+        public Part compressed() {
+            return new Part(id, offset, crc32c, body, true);
+        }
+
         /** A part with the checksum of its body. */
         public static Part of(String id, long offset, List<ByteBuffer> body) {
             CRC32C checksum = new CRC32C();
@@ -49,6 +60,7 @@ public sealed interface UploadRequest {
             return new Part(id, offset, (int) checksum.getValue(), body);
         }
 
+        /** The size of the body. */
         public int bytes() {
             return body.stream().mapToInt(ByteBuffer::remaining).sum();
         }

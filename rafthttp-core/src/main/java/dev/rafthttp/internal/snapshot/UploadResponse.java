@@ -2,6 +2,7 @@ package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.protocol.Refusal;
+import java.util.List;
 
 /** The response of a member to an {@link UploadRequest}. */
 public sealed interface UploadResponse {
@@ -10,8 +11,15 @@ public sealed interface UploadResponse {
      *
      * @param offset how many bytes the receiver has
      * @param sha256 of these bytes
+     * @param encodings the algorithms with which parts may be compressed
      */
-    record Accepted(String id, long offset, ByteString sha256, int maxPartBytes) implements UploadResponse {}
+    record Accepted(String id, long offset, ByteString sha256, int maxPartBytes, List<String> encodings)
+            implements UploadResponse {
+        /** Of a receiver without compression. */
+        public Accepted(String id, long offset, ByteString sha256, int maxPartBytes) {
+            this(id, offset, sha256, maxPartBytes, List.of());
+        }
+    }
 
     /** A response without details. */
     enum Status implements UploadResponse {

@@ -15,6 +15,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.AsyncContext;
@@ -201,6 +202,12 @@ final class MessagePost implements ContentReader.Sink {
     private Message parse() throws RefusedException {
         try {
             ByteString encoded = body.toByteString();
+            if (new UploadHeaders(((HttpServletRequest) exchange.getRequest())::getHeader)
+                    .isDamaged(encoded.asReadOnlyByteBufferList())) {
+                sender.ifPresent(Peer::damagedPost);
+                throw new RefusedException(
+                        Refusal.PART_DAMAGED, "its " + encoded.size() + " bytes were altered on their way");
+            }
             FrameLimits limits = new FrameLimits(environment.config().maxPostBytes());
             // Protobuf copies the data out of these bytes.
             charge.cover(

@@ -24,6 +24,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
@@ -67,7 +68,9 @@ final class UploadServlet extends HttpServlet {
             guard.checkCluster(request);
             Peer sender = guard.uploadSender(request);
             guard.checkConnectionLimit(sender, request);
-            ClusterGuard.checkNotEncoded(request);
+            if (!isCompressed(request)) {
+                ClusterGuard.checkNotEncoded(request);
+            }
             if (!id.isEmpty() && !uploads.knows(sender, id)) {
                 throw refusalOf(Uploads.unknown());
             }
@@ -75,6 +78,16 @@ final class UploadServlet extends HttpServlet {
         } catch (RefusedException e) {
             new RefusedBody(environment, guard).refusePost(request, e);
         }
+    }
+
+    private boolean isCompressed(HttpServletRequest request) {
+        List<String> encodings = Collections.list(request.getHeaders(UploadHeaders.CONTENT_ENCODING));
+        return encodings.size() == 1
+                && environment
+                        .config()
+                        .compression()
+                        .filter(own -> own.name().equalsIgnoreCase(encodings.get(0)))
+                        .isPresent();
     }
 
     private static void checkMethod(String method, List<String> allowed, HttpServletResponse response)
@@ -87,13 +100,14 @@ final class UploadServlet extends HttpServlet {
 
     private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RefusedException {
         UploadHeaders headers = new UploadHeaders(request::getHeader);
+        boolean isCompressed = isCompressed(request);
         Function<ByteBuffer, UploadRequest> withBody;
         int limit = 0;
         try {
             if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
                 long offset = headers.offset();
                 int checksum = headers.checksum();
-                withBody = body -> new Part(id, offset, checksum, List.of(body));
+                withBody = body -> new Part(id, offset, checksum, List.of(body), isCompressed);
                 limit = uploads.maxPartBytes();
             } else {
                 UploadRequest whole = switch (request.getMethod()) {
@@ -113,7 +127,7 @@ final class UploadServlet extends HttpServlet {
         int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
         MemoryBudget.Charge charge =
                 environment.received().shareOf(Optional.of(sender.id())).open();
-        ByteBuffer body = allocate(capacity, charge);
+        ByteBuffer body = allocate(capacity, isCompressed ? limit : 0, charge);
         AsyncContext exchange = Exchanges.open(request);
         Consumer<ByteBuffer> whole = bytes -> uploads.handle(sender, withBody.apply(bytes), result -> {
             charge.close();
@@ -123,9 +137,11 @@ final class UploadServlet extends HttpServlet {
                 .start();
     }
 
-    private static ByteBuffer allocate(int bytes, MemoryBudget.Charge charge) throws RefusedException {
+    /** @param decompressed what the body may become, which is charged before it exists */
+    private static ByteBuffer allocate(int bytes, int decompressed, MemoryBudget.Charge charge)
+            throws RefusedException {
         try {
-            charge.cover(bytes);
+            charge.cover((long) bytes + decompressed);
             return ByteBuffer.allocate(bytes);
         } catch (MemoryLimitException | OutOfMemoryError e) {
             charge.close();
@@ -199,6 +215,9 @@ final class UploadServlet extends HttpServlet {
                 response.setHeader(UploadHeaders.OFFSET, Long.toString(accepted.offset()));
                 response.setHeader(UploadHeaders.STORED_DIGEST, UploadHeaders.sha256(accepted.sha256()));
                 response.setHeader(UploadHeaders.LIMIT, UploadHeaders.limit(accepted.maxPartBytes()));
+                if (!accepted.encodings().isEmpty()) {
+                    response.setHeader(UploadHeaders.ACCEPT_ENCODING, String.join(", ", accepted.encodings()));
+                }
             } else {
                 response.setStatus(
                         result == Status.DONE ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
