@@ -24,6 +24,11 @@
       <artifactId>zstd-jni</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-server</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- The fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * JettyRaftTransport.builder(member, cluster).compression(new ZstdCompression())
  * }</pre>
  *
- * <p>A stream takes up to 2 MiB outside of the heap at its writer, and 1.5 MiB at its reader.
+ * <p>A stream takes up to 2.2 MiB outside of the heap at its writer, and 1.5 MiB at its reader.
  */
 public final class ZstdCompression implements Compression {
     /** On Kubernetes' traffic, level 1 saves a tenth less, and is a third faster. */
@@ -26,8 +26,14 @@ public final class ZstdCompression implements Compression {
     /** WIRE: the largest that a reader accepts. Eight times as much would save a quarter more, for six times the memory. */
     private static final int WINDOW_LOG = 20;
 
-    private static final long COMPRESSOR_BYTES = 2560 << 10;
-    private static final long DECOMPRESSOR_BYTES = 1536 << 10;
+    /** Half of the level's own tables, which costs 0.5 % more bytes. So both ends of a stream stay within 4 MiB, with their buffers. */
+    private static final int HASH_LOG = 16;
+
+    private static final int CHAIN_LOG = 15;
+
+    // Measured with zstd 1.5.7: 2,168 and 1,505 KiB are allocated, of which 1,740 and 1,489 KiB become resident.
+    private static final long COMPRESSOR_BYTES = 2176 << 10;
+    private static final long DECOMPRESSOR_BYTES = 1512 << 10;
 
     private final AtomicLong nativeBytes = new AtomicLong();
 
@@ -76,8 +82,11 @@ public final class ZstdCompression implements Compression {
     }
 
     private final class ZstdCompressor implements Compressor {
-        private final ZstdCompressCtx context =
-                new ZstdCompressCtx().setLevel(LEVEL).setWindowLog(WINDOW_LOG);
+        private final ZstdCompressCtx context = new ZstdCompressCtx()
+                .setLevel(LEVEL)
+                .setWindowLog(WINDOW_LOG)
+                .setHashLog(HASH_LOG)
+                .setChainLog(CHAIN_LOG);
 
         ZstdCompressor() {
             nativeBytes.addAndGet(COMPRESSOR_BYTES);

@@ -23,6 +23,9 @@ public final class CompressionPolicy {
 
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** No piece takes longer. The rest is a garbage collection or a wait for a processor, after which any trial would win. */
+    private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
     /** A trial on a slow link fills the socket's buffer. So the pause after one that failed doubles. */
     private static final long MIN_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
@@ -71,7 +74,7 @@ public final class CompressionPolicy {
 
     /** A piece has been compressed. */
     public void compressed(int before, int after, long startNanos, long endNanos) {
-        busyNanos += endNanos - startNanos;
+        busyNanos += Math.min(endNanos - startNanos, MAX_PIECE_NANOS);
         sampleIn += before;
         sampleOut += after;
         if (sampleIn >= SAMPLE_BYTES) {

@@ -72,7 +72,7 @@ public final class AckWriter {
         this.flowingNanos = config.ackInterval().toNanos() - Peer.tickNanos(config);
         // On a quiet stream the response to the link heartbeat comes first, and this timer only stands in for it.
         long margin = extensions.isQuiet() ? config.ackIdleInterval().toNanos() / 5 * 2 : -Peer.tickNanos(config);
-        this.idleNanos = extensions.idleNanos(receiver.type(), config.ackIdleInterval(), config) + margin;
+        this.idleNanos = extensions.idleNanos(receiver.type(), config.ackIdleInterval()) + margin;
         this.flowingMessages = extensions.isQuiet() && receiver.type() == StreamType.MESSAGE ? QUIET_MESSAGES : 1;
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);

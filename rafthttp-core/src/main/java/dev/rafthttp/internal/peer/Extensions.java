@@ -27,6 +27,12 @@ public record Extensions(
     /** How many link heartbeats an idle msgapp stream leaves out, if it is quiet. The message stream shows that the peer is alive. */
     private static final int IDLE_FACTOR = 4;
 
+    /** WIRE: no interval backs off beyond this, because an end does not know the stream timeout of the other. */
+    private static final Duration MAX_IDLE = Duration.ofSeconds(2);
+
+    /** WIRE: an end with a shorter stream timeout does not agree to be quiet. It would take an idle stream for dead. */
+    private static final Duration MIN_QUIET_TIMEOUT = Duration.ofSeconds(5);
+
     /**
      * What a writer offers.
      *
@@ -35,9 +41,13 @@ public record Extensions(
     public static Extensions offer(TransportConfig config, boolean hasTls) {
         return new Extensions(
                 true,
-                true,
+                allowsQuiet(config),
                 Optional.of(wantsChecksums(config, hasTls) ? Protocol.CRC32C : Protocol.CRC32C_OPTIONAL),
                 config.compression());
+    }
+
+    private static boolean allowsQuiet(TransportConfig config) {
+        return config.streamTimeout().compareTo(MIN_QUIET_TIMEOUT) >= 0;
     }
 
     private static boolean wantsChecksums(TransportConfig config, boolean hasTls) {
@@ -55,7 +65,7 @@ public record Extensions(
                 : Stream.of(Protocol.CRC32C);
         return new Extensions(
                 offered.test(Protocol.FULL_ACKS),
-                offered.test(Protocol.QUIET),
+                allowsQuiet(config) && offered.test(Protocol.QUIET),
                 acceptable.filter(offered).findFirst(),
                 config.compression().filter(own -> offered.test(own.name())));
     }
@@ -96,10 +106,10 @@ public record Extensions(
         return hasChecksums() || compression.isPresent();
     }
 
-    /** What an interval becomes while no message flows. It stays well below the stream timeout. */
-    long idleNanos(StreamType type, Duration interval, TransportConfig config) {
+    /** What an interval becomes while no message flows. */
+    long idleNanos(StreamType type, Duration interval) {
         long usual = interval.toNanos();
-        long longest = Math.max(usual, config.streamTimeout().toNanos() / 5 * 2);
+        long longest = Math.max(usual, MAX_IDLE.toNanos());
         return isQuiet && type == StreamType.MSGAPP ? Math.min(IDLE_FACTOR * usual, longest) : usual;
     }
 }

@@ -57,6 +57,7 @@ public final class OutboundStream {
     private final boolean acknowledged;
     private final long heartbeatNanos;
     private final long idleHeartbeatNanos;
+    private final long idleAllowanceNanos;
 
     /** For how long after a message another one is expected, with which a link heartbeat can share its packet. 0 unless quiet. */
     private final long rideNanos;
@@ -123,7 +124,11 @@ public final class OutboundStream {
         this.timeoutNanos = (acknowledged ? config.streamTimeout() : config.readTimeout()).toNanos();
         this.heartbeatNanos =
                 acknowledged ? config.linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
-        this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos), config);
+        this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos));
+        // Under backpressure no link heartbeat is read, and only the reader's timer acknowledges.
+        Duration ackIdle = config.ackIdleInterval();
+        this.idleAllowanceNanos =
+                Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
         this.rideNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
         this.counters = new StreamCounters(stats, type.lane(), acknowledged);
         this.sent = new BatchCounter(type.lane(), stats::sent);
@@ -248,9 +253,9 @@ public final class OutboundStream {
         return lastProgressNanos;
     }
 
-    /** How much longer than usual the other end may be silent, because link heartbeats back off. */
+    /** How much longer than usual the other end may be silent, because link heartbeats and acknowledgements back off. */
     long idleAllowanceNanos() {
-        return idleHeartbeatNanos - heartbeatNanos;
+        return idleAllowanceNanos;
     }
 
     /** Takes an acknowledgement of the other end. An impossible one closes the stream. */

@@ -1,0 +1,144 @@
+package dev.rafthttp.zstd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.internal.codec.BlockDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.CRC32;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/**
+ * Gives anything to the decoder of blocks, with zstd. The first byte says whether there are checksums. It fails as documented, yields
+ * the same wherever the bytes are cut and the sink pauses, and frees all memory. The frames have targets of their own.
+ */
+public class BlockDecoderFuzzTest {
+    /** 18 blocks of 4 bytes can make the decoder replace its buffer of 132 KiB, and each input is decoded twice. */
+    private static final int ALLOCATED_PER_BYTE = 5_000;
+
+    /** Two buffers of a block, less their free bytes. */
+    private static final int BUDGET_BYTES = 256 << 10;
+
+    private static final Compression ZSTD = new ZstdCompression();
+
+    private record Outcome(long bytes, long digest, int mismatches, String end) {}
+
+    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, BlockDecoderFuzzTest::check);
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldKeepItsContractWhateverArrives(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(byte[] input) {
+        if (input.length == 0) {
+            return;
+        }
+        boolean hasChecksums = input[0] % 2 != 0;
+        byte[] stream = Arrays.copyOfRange(input, 1, input.length);
+        assertThat(decode(hasChecksums, Pieces.of(stream), true))
+                .isEqualTo(decode(hasChecksums, List.of(stream), false));
+    }
+
+    private static Outcome decode(boolean hasChecksums, List<byte[]> pieces, boolean pauses) {
+        MemoryBudget budget = new MemoryBudget(BUDGET_BYTES);
+        Digest frames = new Digest(pauses);
+        AtomicInteger mismatches = new AtomicInteger();
+        String end;
+        try (BlockDecoder decoder =
+                new BlockDecoder(frames, hasChecksums, Optional.of(ZSTD), budget, mismatches::incrementAndGet)) {
+            for (byte[] piece : pieces) {
+                ByteBuffer in = ByteBuffer.wrap(piece);
+                do {
+                    frames.isPaused = false;
+                    decoder.decode(in, frames);
+                } while (frames.isPaused || decoder.hasYielded());
+                assertThat(in.remaining()).isZero();
+            }
+            end = "at " + decoder.offset() + ", " + decoder.isAtFrameBoundary();
+        } catch (CorruptFrameException | FrameTooLargeException documented) {
+            end = documented.toString();
+        }
+        assertThat(budget.bytes()).isZero();
+        assertThat(ZSTD.nativeBytes()).isZero();
+        return new Outcome(frames.bytes, frames.digest.getValue(), mismatches.get(), end);
+    }
+
+    /** Takes any bytes for frames, and is their sink. */
+    private static final class Digest implements FrameDecoder, FrameSink {
+        private static final int FRAME_BYTES = 500;
+
+        /** A few bytes may stand for 128 KiB, so only a limit of the output bounds the time. */
+        private static final int MAX_BYTES = 4 << 20;
+
+        private final CRC32 digest = new CRC32();
+        private final boolean pauses;
+        private long bytes;
+        private boolean isPaused;
+
+        Digest(boolean pauses) {
+            this.pauses = pauses;
+        }
+
+        @Override
+        public void decode(ByteBuffer in, FrameSink out) {
+            while (in.hasRemaining()) {
+                int count = Math.min(FRAME_BYTES, in.remaining());
+                digest.update(in.array(), in.arrayOffset() + in.position(), count);
+                in.position(in.position() + count);
+                bytes += count;
+                if (bytes > MAX_BYTES) {
+                    throw new FrameTooLargeException("enough");
+                }
+                if (!out.message(Message.getDefaultInstance(), count)) {
+                    return;
+                }
+            }
+        }
+
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            isPaused = pauses && digest.getValue() % 2 == 0;
+            return !isPaused;
+        }
+
+        @Override
+        public void linkHeartbeat() {}
+
+        @Override
+        public int dueBytes(int arriving) {
+            return 0;
+        }
+
+        @Override
+        public boolean isAtFrameBoundary() {
+            return true;
+        }
+
+        @Override
+        public long offset() {
+            return bytes;
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,333 @@
+package dev.rafthttp.zstd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.github.luben.zstd.ZstdInputStream;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus.Encoding;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.spi.Compression.Compressor;
+import dev.rafthttp.spi.Compression.Decompressor;
+import dev.rafthttp.testkit.KubernetesCorpus;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Streams between transports with zstd, over real sockets. */
+class CompressedStreamsIT {
+    private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
+
+    private final Compression zstd = new ZstdCompression();
+    private final List<Member> members = new ArrayList<>();
+    private final Random random = new Random(1);
+
+    @AfterEach
+    void checkThatAllIsFreedWhenTheTransportsAreClosed() {
+        members.forEach(Member::close);
+        awaitNativeBytes(0);
+    }
+
+    @Test
+    void shouldCompressBothLanesOnlyBetweenMembersThatHaveBeenSwitched() throws Exception {
+        Member one = compressing(1);
+        Member before = start(2, builder -> builder);
+        one.connect(before);
+        exchange(one, before);
+        assertThat(encodings(one, before)).containsOnly(new Encoding(true, Optional.empty(), 0, 0, 0));
+
+        before.close();
+        one.transport.removePeer(before.id);
+        Member after = compressing(2);
+        one.connect(after);
+        exchange(one, after);
+
+        assertThat(encodings(one, after)).allSatisfy(encoding -> {
+            assertThat(encoding.compression()).contains("zstd");
+            assertThat(encoding.bytesAfter()).isPositive().isLessThan(encoding.bytesBefore());
+        });
+    }
+
+    @Test
+    void shouldCompressWhenOnlyBatchesPass() throws Exception {
+        Member one = compressing(1);
+        ServletContextHandler context = new ServletContextHandler();
+        Member two = new Member(2, builder -> builder.compression(zstd), transport -> transport.mountOn(context));
+        members.add(two);
+        Server front = new Server(new InetSocketAddress("127.0.0.1", 0));
+        front.setHandler(new Handler.Wrapper(context) {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                if (!request.getHeaders().contains("Transfer-Encoding")) {
+                    return super.handle(request, response, callback);
+                }
+                Response.writeError(request, response, callback, 411);
+                return true;
+            }
+        });
+        front.start();
+        try {
+            two.transport.addPeer(one.id, List.of(one.url()));
+            one.transport.addPeer(
+                    two.id,
+                    List.of(URI.create("http://127.0.0.1:" + front.getURI().getPort())));
+            one.awaitStreamsTo(two);
+
+            send(one, two);
+
+            assertThat(LANES).map(lane -> one.lane(two, lane)).allSatisfy(lane -> {
+                assertThat(lane.batched()).isTrue();
+                assertThat(lane.encoding().checksums()).isTrue();
+                assertThat(lane.encoding().bytesAfter())
+                        .isPositive()
+                        .isLessThan(lane.encoding().bytesBefore());
+            });
+        } finally {
+            two.close();
+            front.stop();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"AUTO, false", "ON, true"})
+    void shouldHaveChecksumsUnderTlsOnlyWhenOneEndForcesThem(Checksums ofOne, boolean expected, @TempDir Path folder)
+            throws Exception {
+        TestCa ca = new TestCa("ca");
+        Member one = start(
+                1,
+                builder -> builder.compression(zstd)
+                        .tls(ca.mutual(folder, "one", "127.0.0.1"))
+                        .checksums(ofOne));
+        Member two = start(2, builder -> builder.compression(zstd).tls(ca.mutual(folder, "two", "127.0.0.1")));
+        one.connect(two);
+
+        exchange(one, two);
+
+        // Member one is the writer of two of these streams, and the reader of the others.
+        assertThat(encodings(one, two)).map(Encoding::checksums).containsOnly(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, 536870912, decompresses to more than the limit", "21, 1024, too much memory"})
+    void shouldCloseOneStreamAndKeepTheOthersWhenAPeerSendsABombOrAWideWindow(int windowLog, int bytes, String why)
+            throws Exception {
+        Member victim = compressing(1);
+        Member honest = compressing(2);
+        Hostile hostile = new Hostile(windowLog, bytes);
+        Member attacker = start(3, builder -> builder.compression(hostile));
+        victim.connect(honest);
+        victim.connect(attacker);
+
+        try (LogLines log = LogLines.named("dev.rafthttp")) {
+            attacker.transport.send(attacker.message(victim, MessageType.MsgApp, 1, text(Hostile.TRIGGER_BYTES)));
+
+            await().untilAsserted(() -> assertThat(log.warnings())
+                    .anyMatch(line -> line.contains("msgapp stream from peer " + attacker.id) && line.contains(why)));
+            exchange(victim, honest);
+            attacker.deliver(victim, attacker.message(victim, MessageType.MsgProp, 1, text(10)));
+            assertThat(log.texts())
+                    .filteredOn(line -> line.contains("closed the") && !line.contains("has been removed"))
+                    .hasSize(1);
+        }
+    }
+
+    @Test
+    void shouldTakeAtMostOnePercentMoreBytesWhenEntriesAreRandom() throws Exception {
+        Member one = compressing(1);
+        Member two = compressing(2);
+        one.connect(two);
+
+        for (int index = 0; index < 500; index++) {
+            one.deliver(two, one.message(two, MessageType.MsgApp, index, noise(4 << 10)));
+        }
+
+        assertThat(ratio(one.lane(two, Lane.MSGAPP).encoding())).isGreaterThan(1 / 1.01);
+    }
+
+    @Test
+    void shouldDeliverKubernetesTrafficEqualInAnEighthOfItsBytesWhenEachMessageIsSentAlone() throws Exception {
+        Member leader = compressing(KubernetesCorpus.LEADER);
+        Member follower = compressing(KubernetesCorpus.FOLLOWER);
+        leader.connect(follower);
+
+        for (Message message : corpus(4 << 20)) {
+            leader.deliver(follower, message);
+        }
+
+        assertThat(ratio(leader.lane(follower, Lane.MSGAPP).encoding())).isGreaterThan(8);
+    }
+
+    @Test
+    void shouldKeepNativeMemoryFlatWhenStreamsAreOpenedAThousandTimes() throws Exception {
+        Member one = compressing(1);
+        Member two = compressing(2);
+        one.connect(two);
+        long ofFourStreams = zstd.nativeBytes();
+        assertThat(ofFourStreams).isBetween(1L, 4 * (4L << 20));
+
+        for (int opened = 0; opened < 1_000; opened += 4) {
+            one.transport.removePeer(two.id);
+            two.transport.removePeer(one.id);
+            awaitNativeBytes(0);
+            one.connect(two);
+            one.deliver(two, one.message(two, MessageType.MsgApp, opened, text(20_000)));
+            awaitNativeBytes(ofFourStreams);
+        }
+    }
+
+    private void awaitNativeBytes(long expected) {
+        await().pollInterval(Duration.ofMillis(2))
+                .untilAsserted(() -> assertThat(zstd.nativeBytes()).isEqualTo(expected));
+    }
+
+    private Member compressing(long id) {
+        return start(id, builder -> builder.compression(zstd));
+    }
+
+    private Member start(long id, UnaryOperator<JettyRaftTransport.Builder> configured) {
+        Member member = new Member(id, configured, transport -> {});
+        members.add(member);
+        return member;
+    }
+
+    private void exchange(Member one, Member other) throws InterruptedException {
+        send(one, other);
+        send(other, one);
+    }
+
+    /** Small and large entries on both lanes. Protobuf gives large data to the transport as a read-only buffer, if it has one. */
+    private void send(Member from, Member to) throws InterruptedException {
+        ByteString direct = UnsafeByteOperations.unsafeWrap(
+                ByteBuffer.allocateDirect(200_000).asReadOnlyBuffer());
+        for (MessageType type : List.of(MessageType.MsgApp, MessageType.MsgProp)) {
+            int index = 0;
+            for (ByteString data : List.of(text(10), text(20_000), direct, text(1 << 20), noise(300_000), text(10))) {
+                from.deliver(to, from.message(to, type, index++, data));
+            }
+        }
+    }
+
+    private static List<Encoding> encodings(Member one, Member other) {
+        return LANES.stream()
+                .flatMap(lane -> Stream.of(one.lane(other, lane), other.lane(one, lane)))
+                .map(LaneStatus::encoding)
+                .toList();
+    }
+
+    private static double ratio(Encoding encoding) {
+        return (double) encoding.bytesBefore() / encoding.bytesAfter();
+    }
+
+    private static ByteString text(int bytes) {
+        return ByteString.copyFromUtf8("0123456789".repeat(bytes / 10));
+    }
+
+    private ByteString noise(int bytes) {
+        byte[] data = new byte[bytes];
+        random.nextBytes(data);
+        return ByteString.copyFrom(data);
+    }
+
+    private static List<Message> corpus(int bytes) throws IOException {
+        List<Message> messages = new ArrayList<>();
+        try (InputStream stream = new ZstdInputStream(KubernetesCorpus.openCompressed());
+                FrameDecoder decoder = new MsgAppV2Decoder(
+                        KubernetesCorpus.FOLLOWER,
+                        KubernetesCorpus.LEADER,
+                        FrameLimits.DEFAULT,
+                        MemoryBudget.unlimited())) {
+            decoder.decode(ByteBuffer.wrap(stream.readNBytes(bytes)), new FrameSink() {
+                @Override
+                public boolean message(Message message, int encodedBytes) {
+                    return messages.add(message);
+                }
+
+                @Override
+                public void linkHeartbeat() {}
+            });
+        }
+        return messages;
+    }
+
+    /** Honest until it gets a large piece. Instead of that it writes a zstd frame of so many zeros. */
+    private record Hostile(int windowLog, int bytes) implements Compression {
+        static final int TRIGGER_BYTES = 20_000;
+        private static final int BLOCK_BYTES = 128 << 10;
+        private static final Compression HONEST = new ZstdCompression();
+
+        @Override
+        public String name() {
+            return HONEST.name();
+        }
+
+        @Override
+        public Compressor newCompressor() {
+            Compressor honest = HONEST.newCompressor();
+            return new Compressor() {
+                @Override
+                public void compress(ByteBuffer input, ByteBuffer output, boolean isLast) throws IOException {
+                    if (input.remaining() < TRIGGER_BYTES) {
+                        honest.compress(input, output, true);
+                        return;
+                    }
+                    input.position(input.limit());
+                    output.putInt(0x28B52FFD).put((byte) 0).put((byte) ((windowLog - 10) << 3));
+                    for (int left = bytes; left > 0; left -= BLOCK_BYTES) {
+                        // A block of one repeated byte.
+                        output.putInt(Integer.reverseBytes(Math.min(left, BLOCK_BYTES) << 3 | 1 << 1));
+                    }
+                }
+
+                @Override
+                public void close() {
+                    honest.close();
+                }
+            };
+        }
+
+        @Override
+        public Decompressor newDecompressor() {
+            return HONEST.newDecompressor();
+        }
+
+        @Override
+        public long nativeBytes() {
+            return HONEST.nativeBytes();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.rafthttp.zstd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.MessageValues;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** A transport on a port of this machine, and the messages that it has received. */
+final class Member implements RaftCallback, AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    final MemberId id;
+    final JettyRaftTransport transport;
+    private final BlockingQueue<Message> received = new LinkedBlockingQueue<>();
+
+    Member(long id, UnaryOperator<JettyRaftTransport.Builder> configured, Consumer<JettyRaftTransport> beforeStart) {
+        this.id = new MemberId(id);
+        // A busy machine must not close a stream.
+        transport = configured
+                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
+                        .listen("127.0.0.1", 0)
+                        .streamTimeout(PATIENCE)
+                        .dialTimeout(PATIENCE)
+                        .redial(Duration.ofMillis(5), Duration.ofMillis(100), Duration.ofMillis(100)))
+                .build(this);
+        beforeStart.accept(transport);
+        transport.start();
+    }
+
+    URI url() {
+        return transport.urls().get(0);
+    }
+
+    /** Makes the two members peers, and waits for their four streams. */
+    void connect(Member peer) {
+        transport.addPeer(peer.id, List.of(peer.url()));
+        peer.transport.addPeer(id, List.of(url()));
+        awaitStreamsTo(peer);
+        peer.awaitStreamsTo(this);
+    }
+
+    void awaitStreamsTo(Member peer) {
+        await().pollInterval(Duration.ofMillis(2))
+                .until(() -> lane(peer, Lane.MSGAPP).attached()
+                        && lane(peer, Lane.MESSAGE).attached());
+    }
+
+    LaneStatus lane(Member peer, Lane lane) {
+        PeerStatus status = transport.status().peers().stream()
+                .filter(each -> each.id().equals(peer.id))
+                .findFirst()
+                .orElseThrow();
+        return Objects.requireNonNull(status.lanes().get(lane));
+    }
+
+    /** A MsgApp takes the msgapp lane, and a MsgProp the message lane. */
+    Message message(Member peer, MessageType type, long index, ByteString data) {
+        return Message.newBuilder()
+                .setType(type)
+                .setFrom(id.value())
+                .setTo(peer.id.value())
+                .setTerm(1)
+                .setLogTerm(1)
+                .setIndex(index)
+                .setCommit(index)
+                .addEntries(Entry.newBuilder().setTerm(1).setIndex(index + 1).setData(data))
+                .build();
+    }
+
+    /** Sends a message, and checks that it is the next one that the peer receives. So each message is a write of its own. */
+    void deliver(Member peer, Message message) throws InterruptedException {
+        transport.send(message);
+        Message arrived = peer.received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        assertThat(arrived != null && MessageValues.areEqual(message, arrived))
+                .as("%s %d has arrived equal", message.getType(), message.getIndex())
+                .isTrue();
+    }
+
+    @Override
+    public CompletionStage<Void> process(Message message) {
+        received.add(message);
+        return TAKEN;
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+}

@@ -1,0 +1,314 @@
+package dev.rafthttp.internal.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.fixture.CountedDeflate;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.testkit.Seed;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a {@link BlockEncoder} has written, on its way through a network that cuts and damages it. */
+class BlockDecoderTest {
+    private static final long SEED = Seed.or(40);
+    private static final int FLIPS = 10_000;
+
+    private final Random random = new Random(SEED);
+    private final CountedDeflate deflate = new CountedDeflate();
+    private final MemoryBudget budget = MemoryBudget.unlimited();
+    private final List<Message> received = new ArrayList<>();
+    private boolean hasChecksums = true;
+    private Optional<Compression> compression = Optional.empty();
+    private BooleanSupplier pauses = () -> false;
+    private boolean isPaused;
+    private int mismatches;
+
+    private final FrameSink sink = new FrameSink() {
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            assertThat(isPaused).as("paused").isFalse();
+            received.add(message);
+            isPaused = pauses.getAsBoolean();
+            return !isPaused;
+        }
+
+        @Override
+        public void linkHeartbeat() {}
+    };
+
+    @AfterEach
+    void checkThatAllIsFreed() {
+        assertThat(budget.bytes()).isZero();
+        assertThat(deflate.nativeBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, true", "true, true"})
+    void shouldDeliverTheSameWhereverTheBytesAreCutAndTheSinkPauses(boolean checksums, boolean compressed) {
+        use(checksums, compressed);
+        List<Message> sent = new ArrayList<>(messages(30, 100));
+        sent.add(10, message(0, 300_000));
+        sent.add(20, message(0, 20_000));
+        byte[] stream = join(blocks(sent, 4));
+        pauses = random::nextBoolean;
+
+        for (int longest : new int[] {1, 7, 5_000, stream.length}) {
+            received.clear();
+            try (BlockDecoder decoder = decoder(budget)) {
+                int at = 0;
+                while (at < stream.length) {
+                    int length = Math.min(1 + random.nextInt(longest), stream.length - at);
+                    feed(decoder, ByteBuffer.wrap(stream, at, length));
+                    at += length;
+                }
+                assertThat(decoder.isAtFrameBoundary()).isTrue();
+                assertThat(decoder.offset()).isEqualTo(stream.length);
+            }
+            assertThat(received).as(Seed.howToRepeat(SEED)).isEqualTo(sent);
+        }
+    }
+
+    @Test
+    void shouldDeliverNothingOfABlockUntilItsLastByteHasCome() {
+        byte[] block = join(blocks(messages(3, 10), 3));
+        try (BlockDecoder decoder = decoder(budget)) {
+            for (int at = 0; at < block.length; at++) {
+                assertThat(received).isEmpty();
+                feed(decoder, ByteBuffer.wrap(block, at, 1));
+                assertThat(decoder.isAtFrameBoundary()).isEqualTo(at == block.length - 1);
+            }
+        }
+        assertThat(received).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 2", "0, 0", "1, 0"})
+    void shouldNoticeWhenABlockIsMissingOrRepeated(int first, int second) {
+        List<Message> sent = messages(3, 10);
+        List<byte[]> blocks = blocks(sent, 1);
+
+        assertThatThrownBy(() -> decode(join(List.of(blocks.get(first), blocks.get(second)))))
+                .isInstanceOf(CorruptFrameException.class)
+                .hasMessageContaining("does not match its checksum");
+        assertThat(received).isEqualTo(sent.subList(0, first == 0 ? 1 : 0));
+        assertThat(mismatches).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNoticeEachFlippedBitAndDeliverNothingAlteredWhenThereAreChecksums(boolean compressed) {
+        use(true, compressed);
+        List<Message> sent = messages(8, 150);
+
+        assertThat(flipsThatAlter(sent, join(blocks(sent, 2))))
+                .as(Seed.howToRepeat(SEED))
+                .isZero();
+        assertThat(mismatches).as(Seed.howToRepeat(SEED)).isEqualTo(FLIPS);
+    }
+
+    @Test
+    void shouldDeliverAlteredMessagesWhenThereAreNoChecksums() {
+        use(false, false);
+        List<Message> sent = messages(8, 150);
+
+        assertThat(flipsThatAlter(sent, join(blocks(sent, 2)))).isGreaterThan(FLIPS / 2);
+    }
+
+    @Test
+    void shouldYieldBeforeItDecompressesWhenABlockIsLarge() {
+        use(true, true);
+        ByteBuffer in = ByteBuffer.wrap(join(compressed(List.of(message(0, 100), message(1, 20_000)))));
+        try (BlockDecoder decoder = decoder(budget)) {
+            decoder.decode(in, sink);
+            assertThat(received).hasSize(1);
+            assertThat(decoder.hasYielded()).isTrue();
+            assertThat(decoder.dueBytes(0)).isGreaterThan(BlockHeader.MAX_FRAME_BYTES);
+
+            decoder.decode(in, sink);
+            assertThat(received).hasSize(2);
+            assertThat(decoder.hasYielded()).isFalse();
+            assertThat(decoder.dueBytes(0)).isZero();
+        }
+    }
+
+    @Test
+    void shouldYieldWhenManySmallBlocksDecompressToMuch() {
+        use(true, true);
+        ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(20, 15_000))));
+        try (BlockDecoder decoder = decoder(budget)) {
+            decoder.decode(in, sink);
+
+            assertThat(decoder.hasYielded()).isTrue();
+            assertThat(received).hasSize(9);
+        }
+    }
+
+    @Test
+    void shouldYieldBeforeItParsesWhenAPlainBlockCompletesALargeMessage() {
+        ByteBuffer in = ByteBuffer.wrap(join(blocks(messages(1, 500_000), 1)));
+        try (BlockDecoder decoder = decoder(budget)) {
+            decoder.decode(in, sink);
+
+            assertThat(decoder.hasYielded()).isTrue();
+            assertThat(received).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldRefuseABlockBeforeItIsDecompressedWhenTheBudgetHasNoRoom() {
+        use(true, true);
+        ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(1, 20_000))));
+        try (BlockDecoder decoder = decoder(new MemoryBudget(1))) {
+            assertThatThrownBy(() -> feed(decoder, in)).isInstanceOf(MemoryLimitException.class);
+        }
+    }
+
+    @Test
+    void shouldGiveItsBudgetBackWhenOnlySmallBlocksFollowALargeOne() {
+        List<Message> sent = new ArrayList<>(messages(40, 10));
+        sent.add(0, message(0, 200_000));
+        try (BlockDecoder decoder = decoder(budget)) {
+            feed(decoder, ByteBuffer.wrap(join(blocks(sent, 1))));
+
+            assertThat(budget.bytes()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PLAIN, 0, expected 1 to 131072",
+        "PLAIN, 131073, expected 1 to 131072",
+        "COMPRESSED_SMALL, 16769, expected 1 to 16768",
+        "COMPRESSED_SMALL, 1, the stream has no compression"
+    })
+    void shouldRefuseABlockWhenItsHeaderIsImpossible(BlockHeader.Kind kind, int length, String why) {
+        use(false, false);
+        ByteBuffer block = ByteBuffer.allocate(BlockHeader.BYTES + 1);
+        BlockHeader.put(block, kind, length);
+
+        assertThatThrownBy(() -> decode(block.array()))
+                .isInstanceOf(CorruptFrameException.class)
+                .hasMessageContaining(why);
+        assertThat(mismatches).isZero();
+    }
+
+    private void use(boolean checksums, boolean compressed) {
+        hasChecksums = checksums;
+        compression = compressed ? Optional.of(deflate) : Optional.empty();
+    }
+
+    /** After how many flips, each in a stream of its own, a message was delivered that had not been sent. */
+    private int flipsThatAlter(List<Message> sent, byte[] stream) {
+        int altering = 0;
+        for (int i = 0; i < FLIPS; i++) {
+            byte[] damaged = stream.clone();
+            damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+            received.clear();
+            try {
+                decode(damaged);
+            } catch (CorruptFrameException | FrameTooLargeException noticed) {
+                // What was delivered before it counts all the same.
+            }
+            if (!received.equals(sent.subList(0, Math.min(received.size(), sent.size())))) {
+                altering++;
+            }
+        }
+        return altering;
+    }
+
+    private List<Message> messages(int count, int dataBytes) {
+        return IntStream.range(0, count)
+                .mapToObj(index -> message(index, dataBytes))
+                .toList();
+    }
+
+    private Message message(int index, int dataBytes) {
+        byte[] data = new byte[dataBytes];
+        for (int at = 0; at < data.length; at++) {
+            data[at] = (byte) random.nextInt(16);
+        }
+        Message.Builder message = TestMessages.app(index).toBuilder();
+        message.getEntriesBuilder(0).setData(ByteString.copyFrom(data));
+        return message.build();
+    }
+
+    /** With compression, every third block is plain all the same. */
+    private List<byte[]> blocks(List<Message> messages, int perBatch) {
+        return blocks(messages, perBatch, 3);
+    }
+
+    private List<byte[]> compressed(List<Message> messages) {
+        return blocks(messages, 1, Integer.MAX_VALUE);
+    }
+
+    private List<byte[]> blocks(List<Message> messages, int perBatch, int plainEvery) {
+        List<byte[]> blocks = new ArrayList<>();
+        FrameBuffer batch = new FrameBuffer();
+        MessageEncoder frames = new MessageEncoder();
+        try (BlockEncoder encoder = new BlockEncoder(hasChecksums, compression)) {
+            for (int from = 0; from < messages.size(); from += perBatch) {
+                messages.subList(from, Math.min(from + perBatch, messages.size()))
+                        .forEach(message -> frames.encode(message, batch));
+                for (ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
+                    ByteBuffer block =
+                            encoder.encode(piece, compression.isPresent() && (blocks.size() + 1) % plainEvery != 0);
+                    blocks.add(Arrays.copyOf(block.array(), block.limit()));
+                }
+                batch.clear();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return blocks;
+    }
+
+    private static byte[] join(List<byte[]> blocks) {
+        ByteArrayOutputStream stream = new ByteArrayOutputStream();
+        blocks.forEach(stream::writeBytes);
+        return stream.toByteArray();
+    }
+
+    private BlockDecoder decoder(MemoryBudget of) {
+        return new BlockDecoder(
+                new MessageDecoder(FrameLimits.DEFAULT, of), hasChecksums, compression, of, () -> mismatches++);
+    }
+
+    private void decode(byte[] stream) {
+        try (BlockDecoder decoder = decoder(budget)) {
+            feed(decoder, ByteBuffer.wrap(stream));
+        }
+    }
+
+    /** As a reader does: again after a pause or a yield, also if no byte is left. */
+    private void feed(BlockDecoder decoder, ByteBuffer in) {
+        do {
+            isPaused = false;
+            decoder.decode(in, sink);
+        } while (isPaused || decoder.hasYielded());
+        if (in.hasRemaining()) {
+            throw new AssertionError(in.remaining() + " bytes were left");
+        }
+    }
+}

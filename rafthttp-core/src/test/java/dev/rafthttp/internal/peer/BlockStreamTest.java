@@ -1,0 +1,174 @@
+package dev.rafthttp.internal.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus.Encoding;
+import dev.rafthttp.fixture.CountedDeflate;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A peer's streams with checksums and compression. The peer reads what it has written itself. */
+class BlockStreamTest {
+    private static final Message SMALL = TestMessages.fromPeer(TestMessages.proposal(1, 1_000));
+    private static final Message LARGE = TestMessages.fromPeer(TestMessages.proposal(2, 20_000));
+    private static final Throwable LOST = new IOException("lost");
+
+    private final CountedDeflate deflate = new CountedDeflate();
+    private final Extensions extensions = new Extensions(true, false, Optional.of("crc32c"), Optional.of(deflate));
+    private final PeerBench bench = new PeerBench();
+    private final ScriptedSink sink = new ScriptedSink();
+
+    @AfterEach
+    void checkThatAllIsFreedWhenThePeerIsClosed() {
+        bench.peer.close();
+        bench.settle();
+        assertThat(deflate.nativeBytes()).isZero();
+    }
+
+    @Test
+    void shouldCompressOnTheCallersThreadOnlyWhenAPieceIsSmall() {
+        attach(sink);
+        bench.send(SMALL);
+        assertThat(sink.writes()).hasSize(1);
+        bench.settle();
+        bench.rest();
+
+        bench.send(LARGE);
+        assertThat(sink.writes()).hasSize(1);
+        bench.settle();
+        assertThat(sink.writes()).hasSize(2);
+
+        long frameBytes = 2L * Long.BYTES + SMALL.getSerializedSize() + LARGE.getSerializedSize();
+        assertThat(bench.status(Lane.MESSAGE).encoding())
+                .isEqualTo(new Encoding(true, Optional.of("deflate"), frameBytes, sink.bytes().length, 0));
+    }
+
+    @Test
+    void shouldWriteNothingWhenTheStreamClosesWhileAPieceWaitsForTheExecutor() {
+        OutboundStream stream = attach(sink);
+        bench.send(LARGE);
+
+        stream.close(LOST);
+        bench.settle();
+
+        assertThat(sink.writes()).isEmpty();
+        assertThat(deflate.nativeBytes()).isZero();
+    }
+
+    @Test
+    void shouldFreeTheCompressorHoweverItsStreamEnds() {
+        attach(new ScriptedSink());
+        OutboundStream finished = attach(sink);
+        assertThat(deflate.nativeBytes()).as("after it was replaced").isOne();
+
+        finished.finish();
+        finished.responseEnded(LOST);
+        bench.settle();
+        assertThat(sink.ends()).isOne();
+        assertThat(deflate.nativeBytes()).as("after it was finished").isZero();
+
+        attach(new ScriptedSink().failAtOnce());
+        bench.send(SMALL);
+        bench.settle();
+        assertThat(deflate.nativeBytes()).as("after a write has failed").isZero();
+
+        bench.peer.close();
+        attach(new ScriptedSink());
+    }
+
+    @Test
+    void shouldFreeTheDecompressorHoweverItsStreamEnds() {
+        bench.peer.start();
+        accept(new ScriptedInbound());
+        StreamReceiver closed = accept(new ScriptedInbound());
+        assertThat(deflate.nativeBytes()).as("after it was replaced").isOne();
+
+        closed.close(LOST);
+        assertThat(deflate.nativeBytes()).as("after it was closed").isZero();
+
+        bench.peer.acceptBatches(StreamType.MESSAGE, "id", DialNumber.NONE, extensions);
+        bench.pass(2_000);
+        assertThat(deflate.nativeBytes()).as("after silence").isZero();
+
+        accept(new ScriptedInbound());
+    }
+
+    @Test
+    void shouldResumeItsReaderWhenItHasYielded() {
+        ByteBuffer in = ByteBuffer.wrap(written(LARGE));
+        AtomicInteger resumed = new AtomicInteger();
+        StreamReceiver receiver = accept(new InboundStream() {
+            @Override
+            public void close(Throwable cause) {}
+
+            @Override
+            public void resume() {
+                resumed.incrementAndGet();
+            }
+        });
+        receiver.begin();
+        resumed.set(0);
+
+        assertThat(receiver.receive(in)).isFalse();
+        assertThat(resumed).hasValue(1);
+        assertThat(receiver.delivered()).isZero();
+        assertThat(receiver.receive(in)).isTrue();
+        assertThat(receiver.delivered()).isOne();
+    }
+
+    @Test
+    void shouldRespondToABatchOnlyWhenAllOfItIsDeliveredThoughItsReaderYields() {
+        ByteBuffer body = ByteBuffer.wrap(written(LARGE, SMALL, LARGE));
+        List<Object> responses = new ArrayList<>();
+
+        bench.peer
+                .acceptBatches(StreamType.MESSAGE, "id", DialNumber.NONE, extensions)
+                .receive(new Batch(0, Batch.Position.MIDDLE, body), new BatchReceiver.Responder() {
+                    @Override
+                    public void respond(Batch.Response response) {
+                        responses.add(response);
+                    }
+
+                    @Override
+                    public void refuse(Refusal refusal, String why) {
+                        responses.add(why);
+                    }
+                });
+        bench.settle();
+
+        assertThat(responses).containsExactly(new Batch.Response(new Acknowledgement(3, 0, 0), true));
+    }
+
+    private OutboundStream attach(ScriptedSink to) {
+        OutboundStream stream = bench.peer.attach(StreamType.MESSAGE, to, extensions);
+        bench.settle();
+        bench.rest();
+        return stream;
+    }
+
+    private StreamReceiver accept(InboundStream stream) {
+        return bench.peer.accept(StreamType.MESSAGE, stream, PeerBench.MAX_SILENCE, DialNumber.NONE, extensions);
+    }
+
+    private byte[] written(Message... messages) {
+        attach(sink);
+        for (Message message : messages) {
+            bench.send(message);
+            bench.settle();
+        }
+        return sink.bytes();
+    }
+}

@@ -1,0 +1,201 @@
+package dev.rafthttp.internal.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.codec.FrameEncoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.MsgAppV2Encoder;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.StreamType;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The extension {@code quiet}, with the default timeouts. What the peer writes is brought back to it, as if by the other member. */
+class QuietStreamTest {
+    private static final Extensions QUIET = new Extensions(true, true, Optional.empty(), Optional.empty());
+
+    private TransportConfig config = PeerFixture.config(QuietStreamTest::usual);
+    private PeerBench bench = new PeerBench(QuietStreamTest::usual, false);
+    private final List<Loop> loops = new ArrayList<>();
+    private boolean isSilent;
+
+    @ParameterizedTest
+    @CsvSource({"MSGAPP, 5", "MESSAGE, 20"})
+    void shouldHaveOneAcknowledgementPerLinkHeartbeatAndFewOnMsgAppWhenIdle(StreamType type, int inTenSeconds) {
+        Loop loop = start(type);
+        pass(10_000);
+
+        assertThat(loop.receiver.linkHeartbeats()).isEqualTo(inTenSeconds);
+        assertThat(loop.acks).isEqualTo(inTenSeconds);
+        assertHealthy();
+    }
+
+    @Test
+    void shouldKeepToTwoSecondsWhenItsOwnTimeoutsWouldAllowMore() {
+        configure(builder -> builder.streamTimeout(Duration.ofMinutes(1)).linkHeartbeatInterval(Duration.ofSeconds(1)));
+        Loop loop = start(StreamType.MSGAPP);
+        pass(10_000);
+
+        assertThat(loop.receiver.linkHeartbeats()).isEqualTo(5);
+    }
+
+    @Test
+    void shouldLetLinkHeartbeatsAndAcknowledgementsRideWhenOnlyRaftsHeartbeatsFlow() {
+        Loop loop = start(StreamType.MESSAGE);
+        for (int i = 0; i < 100; i++) {
+            pass(50);
+            send(TestMessages.heartbeat(i));
+            pass(50);
+        }
+
+        assertThat(loop.sink.writes()).hasSize(100);
+        assertThat(loop.receiver.linkHeartbeats()).isEqualTo(19);
+        assertThat(loop.acks).isEqualTo(19);
+        assertHealthy();
+    }
+
+    @Test
+    void shouldWriteALinkHeartbeatAtTheNextTickWhenNoMessageComesToRideWith() {
+        Loop loop = start(StreamType.MESSAGE);
+        pass(450);
+        send(TestMessages.heartbeat(1));
+
+        pass(100);
+        assertThat(loop.receiver.linkHeartbeats()).isZero();
+        pass(100);
+        assertThat(loop.receiver.linkHeartbeats()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MESSAGE, 7, 0", "MESSAGE, 8, 8", "MSGAPP, 1, 1"})
+    void shouldAcknowledgeSoonOnlyWhenEntriesOrManyMessagesHaveCome(StreamType type, int count, int acknowledged) {
+        start(type);
+        for (int i = 0; i < count; i++) {
+            send(type == StreamType.MSGAPP ? TestMessages.app(i) : TestMessages.heartbeat(i));
+        }
+
+        pass(200);
+        assertThat(bench.status(type.lane()).delivered()).isEqualTo(acknowledged);
+        pass(500);
+        assertThat(bench.status(type.lane()).delivered()).isEqualTo(count);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MSGAPP, 500, 500",
+        "MSGAPP, 100, 500",
+        "MSGAPP, 2500, 750",
+        "MSGAPP, 500, 100",
+        "MESSAGE, 100, 750",
+        "MESSAGE, 2500, 750"
+    })
+    void shouldReportNothingWhenItsOnlyStreamIsIdleOrIsNotRead(StreamType type, long heartbeatMillis, long ackMillis) {
+        configure(builder -> usual(builder)
+                .linkHeartbeatInterval(Duration.ofMillis(heartbeatMillis))
+                .acknowledgements(Duration.ofMillis(100), Duration.ofMillis(ackMillis)));
+        Loop loop = start(type);
+        pass(20_000);
+        assertHealthy();
+
+        bench.raft.room().holdWhen(message -> true);
+        send(type == StreamType.MSGAPP ? TestMessages.app(1) : TestMessages.heartbeat(1));
+        pass(20_000);
+        assertThat(bench.raft.room().held()).isOne();
+        assertThat(loop.receiver.delivered()).isZero();
+        assertHealthy();
+    }
+
+    @Test
+    void shouldReportThePeerAsEarlyAsEverWhenBothStreamsFallSilent() {
+        start(StreamType.MSGAPP, StreamType.MESSAGE);
+        pass(3_000);
+        isSilent = true;
+
+        pass(1_400);
+        assertThat(bench.raft.unreachable()).isEmpty();
+        pass(300);
+        assertThat(bench.raft.unreachable()).containsExactly(PeerBench.ID);
+    }
+
+    private static TransportConfig.Builder usual(TransportConfig.Builder builder) {
+        return builder.streamTimeout(Duration.ofSeconds(5));
+    }
+
+    private void configure(UnaryOperator<TransportConfig.Builder> changes) {
+        config = PeerFixture.config(changes);
+        bench = new PeerBench(changes, false);
+    }
+
+    private Loop start(StreamType... types) {
+        bench.peer.start();
+        for (StreamType type : types) {
+            loops.add(new Loop(type));
+        }
+        return loops.get(0);
+    }
+
+    private void send(Message message) {
+        bench.peer.send(TestMessages.fromPeer(message));
+        bench.settle();
+    }
+
+    private void pass(long millis) {
+        for (long left = millis; left > 0; left -= 10) {
+            bench.pass(10);
+            loops.forEach(Loop::carry);
+        }
+    }
+
+    private void assertHealthy() {
+        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(loops).allMatch(loop -> loop.sink.closeCause() == null && !loop.receiver.isClosed());
+    }
+
+    /** An outbound stream whose bytes become an inbound one. */
+    private final class Loop {
+        final ScriptedSink sink = new ScriptedSink();
+        final StreamReceiver receiver;
+        int acks;
+        private int read;
+
+        Loop(StreamType type) {
+            // The encoder of the other member.
+            FrameEncoder encoder = type == StreamType.MSGAPP
+                    ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
+                    : new MessageEncoder();
+            OutboundStream stream = bench.peer.writer(type).attach(sink, encoder, true, QUIET);
+            receiver = bench.peer.accept(type, new ScriptedInbound(), config.streamTimeout(), DialNumber.NONE, QUIET);
+            AckWriter.Output output = (bytes, completion) -> {
+                acks++;
+                if (!isSilent) {
+                    stream.acknowledged(new Acknowledgement(bytes.getLong(), bytes.getLong(), bytes.getLong()));
+                }
+                completion.succeeded();
+            };
+            receiver.acknowledgeTo(output, true, config).start();
+        }
+
+        void carry() {
+            byte[] all = sink.bytes();
+            if (read < all.length) {
+                ByteBuffer in = ByteBuffer.wrap(all).position(read);
+                receiver.receive(in);
+                read = in.position();
+                bench.settle();
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package dev.rafthttp.internal.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.internal.codec.BlockEncoder;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A peer sends an intact block, and then one with two messages, of which the second is damaged. */
+class ChecksumTest {
+    private final ReceivingMember member = new ReceivingMember(builder -> builder.streamTimeout(Duration.ofMinutes(1)));
+    private final LogLines log = LogLines.named("dev.rafthttp");
+    private final Frames frames = new Frames(StreamType.MESSAGE);
+
+    @AfterEach
+    void close() {
+        member.close();
+        log.close();
+    }
+
+    @Test
+    void shouldCloseCountAndLogWhenABlockOfAStreamIsDamaged() throws IOException {
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            peer.send(Request.stream(StreamType.MESSAGE)
+                    .with(Protocol.EXTENSIONS, Protocol.CRC32C)
+                    .bytes());
+            assertThat(peer.readHead().status()).isEqualTo(100);
+            assertThat(peer.readHead().status()).isEqualTo(200);
+
+            peer.sendChunk(blocks());
+
+            assertThat(peer.isCut()).isTrue();
+        }
+        assertNoticed();
+    }
+
+    @Test
+    void shouldCloseCountAndLogWhenABlockOfABatchIsDamaged() throws IOException {
+        ScriptedPeer.exchange(member, Request.firstBatch().with(Protocol.EXTENSIONS, Protocol.CRC32C), new byte[0]);
+        byte[] body = blocks();
+
+        // A busy member responds with 202 first.
+        await().until(() -> ScriptedPeer.exchange(member, Request.batch(0, body.length), body)
+                        .status()
+                == 409);
+
+        assertNoticed();
+    }
+
+    private byte[] blocks() throws IOException {
+        ByteBuffer stream = ByteBuffer.allocate(1 << 10);
+        try (BlockEncoder encoder = new BlockEncoder(true, Optional.empty())) {
+            stream.put(encoder.encode(ByteBuffer.wrap(frames.of(frames.message(1))), false));
+            stream.put(encoder.encode(ByteBuffer.wrap(frames.of(frames.message(2), frames.message(3))), false));
+        }
+        byte[] bytes = Arrays.copyOf(stream.array(), stream.position());
+        bytes[bytes.length - Integer.BYTES - 1] ^= 1;
+        return bytes;
+    }
+
+    private void assertNoticed() {
+        PeerStatus peer = member.all().get(0).status();
+        await().untilAsserted(() -> assertThat(log.warnings())
+                .anyMatch(line -> line.matches(".* from (peer |member \")" + peer.id() + ".*")
+                        && line.contains("does not match its checksum")));
+        assertThat(Objects.requireNonNull(member.all().get(0).status().lanes().get(Lane.MESSAGE))
+                        .encoding()
+                        .checksumMismatches())
+                .isOne();
+        assertThat(member.processed).containsExactly(frames.message(1));
+    }
+}
