@@ -25,6 +25,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
@@ -71,7 +72,9 @@ final class UploadServlet extends HttpServlet {
             guard.checkCluster(request);
             Peer sender = guard.uploadSender(request);
             guard.checkConnectionLimit(sender, request);
-            ClusterGuard.checkNotEncoded(request);
+            if (!isCompressed(request)) {
+                ClusterGuard.checkNotEncoded(request);
+            }
             if (!id.isEmpty() && !uploads.knows(sender, id)) {
                 throw refusalOf(Uploads.unknown());
             }
@@ -79,6 +82,16 @@ final class UploadServlet extends HttpServlet {
         } catch (RefusedException e) {
             new RefusedBody(environment, guard).refusePost(request, e);
         }
+    }
+
+    private boolean isCompressed(HttpServletRequest request) {
+        List<String> encodings = Collections.list(request.getHeaders(UploadHeaders.CONTENT_ENCODING));
+        return encodings.size() == 1
+                && environment
+                        .config()
+                        .compression()
+                        .filter(own -> own.name().equalsIgnoreCase(encodings.get(0)))
+                        .isPresent();
     }
 
     private static void checkMethod(String method, List<String> allowed, HttpServletResponse response)
@@ -91,13 +104,14 @@ final class UploadServlet extends HttpServlet {
 
     private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RefusedException {
         UploadHeaders headers = new UploadHeaders(request::getHeader);
+        boolean isCompressed = isCompressed(request);
         Function<List<ByteBuffer>, UploadRequest> withBody;
         int limit = 0;
         try {
             if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
                 long offset = headers.offset();
                 int checksum = headers.checksum();
-                withBody = body -> new Part(id, offset, checksum, body);
+                withBody = body -> new Part(id, offset, checksum, body, isCompressed);
                 limit = uploads.maxPartBytes();
             } else {
                 UploadRequest whole = switch (request.getMethod()) {
@@ -223,6 +237,9 @@ final class UploadServlet extends HttpServlet {
                 response.setHeader(UploadHeaders.OFFSET, Long.toString(accepted.offset()));
                 response.setHeader(UploadHeaders.STORED_DIGEST, UploadHeaders.sha256(accepted.sha256()));
                 response.setHeader(UploadHeaders.LIMIT, UploadHeaders.limit(accepted.maxPartBytes()));
+                if (!accepted.encodings().isEmpty()) {
+                    response.setHeader(UploadHeaders.ACCEPT_ENCODING, String.join(", ", accepted.encodings()));
+                }
             } else {
                 response.setStatus(
                         result == Status.DONE ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
