@@ -213,7 +213,7 @@ final class InboundUpload {
         if (!part.isIntact()) {
             sender.damagedPost();
             receipt.meter().retried(RetryReason.DAMAGED, range + " do not match their checksum");
-            responder.accept(new Refused(Refusal.PART_DAMAGED, range));
+            responder.accept(new Refused(Refusal.CHECKSUM_MISMATCH, range));
         } else if (announced >= 0 && end > announced && !part.isCompressed()) {
             responder.accept(new Refused(Refusal.INVALID_UPLOAD, range + " came, but it has " + announced));
         } else if (phase != Phase.OPEN

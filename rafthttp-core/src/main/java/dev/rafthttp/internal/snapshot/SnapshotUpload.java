@@ -521,7 +521,7 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private void onRefusal(Refusal refusal, RaftTransportException cause) {
         switch (refusal) {
-            case PART_DAMAGED -> retry(RetryReason.DAMAGED, cause);
+            case CHECKSUM_MISMATCH -> retry(RetryReason.DAMAGED, cause);
             case DIGEST_MISMATCH -> {
                 mayBeDelivered = false;
                 phase = Phase.OFFER;

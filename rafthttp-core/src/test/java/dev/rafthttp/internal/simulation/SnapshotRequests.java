@@ -145,7 +145,7 @@ final class SnapshotRequests implements SnapshotClient {
                 if (response instanceof Refused refused) {
                     Refusal refusal = refused.refusal();
                     world.require(
-                            refusal != Refusal.INVALID_UPLOAD && (isDamaged || refusal != Refusal.PART_DAMAGED),
+                            refusal != Refusal.INVALID_UPLOAD && (isDamaged || refusal != Refusal.CHECKSUM_MISMATCH),
                             () -> "the sender has caused " + refused);
                     outcome.refused(refusal, new PeerUnreachableException(refusal.words()));
                 } else {

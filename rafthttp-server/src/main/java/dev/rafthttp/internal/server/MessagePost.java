@@ -206,7 +206,7 @@ final class MessagePost implements ContentReader.Sink {
                     .isDamaged(encoded.asReadOnlyByteBufferList())) {
                 sender.ifPresent(Peer::damagedPost);
                 throw new RefusedException(
-                        Refusal.PART_DAMAGED, "its " + encoded.size() + " bytes were altered on their way");
+                        Refusal.CHECKSUM_MISMATCH, "its " + encoded.size() + " bytes were altered on their way");
             }
             FrameLimits limits = new FrameLimits(environment.config().maxPostBytes());
             // Protobuf copies the data out of these bytes.

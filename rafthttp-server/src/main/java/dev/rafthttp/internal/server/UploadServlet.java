@@ -140,7 +140,10 @@ final class UploadServlet extends HttpServlet {
             charge.close();
             respond(exchange, result);
         });
-        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, capacity, charge, whole))
+        new ContentReader(
+                        Exchanges.body(request),
+                        environment.executor(),
+                        new Body(exchange, capacity, isCompressed ? limit : 0, charge, whole))
                 .start();
     }
 
@@ -163,6 +166,7 @@ final class UploadServlet extends HttpServlet {
     private final class Body implements ContentReader.Sink {
         private final AsyncContext exchange;
         private final int capacity;
+        private final int maxDecompressed;
         private final List<ByteBuffer> pieces = new ArrayList<>();
         private final MemoryBudget.Charge charge;
         private final Consumer<List<ByteBuffer>> whole;
@@ -172,9 +176,16 @@ final class UploadServlet extends HttpServlet {
         private ByteBuffer last = ByteBuffer.allocate(0);
         private int length;
 
-        Body(AsyncContext exchange, int capacity, MemoryBudget.Charge charge, Consumer<List<ByteBuffer>> whole) {
+        /** @param maxDecompressed what the body may become, which is charged before it exists */
+        Body(
+                AsyncContext exchange,
+                int capacity,
+                int maxDecompressed,
+                MemoryBudget.Charge charge,
+                Consumer<List<ByteBuffer>> whole) {
             this.exchange = exchange;
             this.capacity = capacity;
+            this.maxDecompressed = maxDecompressed;
             this.charge = charge;
             this.whole = whole;
         }
@@ -209,6 +220,12 @@ final class UploadServlet extends HttpServlet {
 
         @Override
         public void end() {
+            try {
+                charge.cover((long) length + maxDecompressed);
+            } catch (MemoryLimitException e) {
+                failed(outOfMemory(e));
+                return;
+            }
             pieces.forEach(ByteBuffer::flip);
             whole.accept(pieces);
         }
