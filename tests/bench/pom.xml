@@ -29,6 +29,10 @@
       <artifactId>rafthttp-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-zstd</artifactId>
+    </dependency>
+    <dependency>
       <!-- Its key-value store on MicroRaft. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-kvstore</artifactId>

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
+	"google.golang.org/protobuf/proto"
 )
 
 // name is the first word of each line.
@@ -26,7 +27,11 @@ type raftNode struct{ *node }
 func (r raftNode) Process(_ context.Context, m *raftpb.Message) error {
 	switch m.GetType() {
 	case raftpb.MsgApp:
-		r.arrived(app, m.Entries[0].Data)
+		var stamp []byte
+		if len(m.Entries) > 0 {
+			stamp = m.Entries[0].Data
+		}
+		r.arrived(app, stamp)
 	case raftpb.MsgHeartbeat:
 		r.arrived(heartbeat, m.Context)
 	default:
@@ -57,6 +62,12 @@ func newMsgApp(first uint64, count, size int, at int64) message {
 	from, to := uint64(sender), uint64(receiver)
 	return &raftpb.Message{Type: raftpb.MsgApp.Enum(), From: &from, To: &to, Term: &term, LogTerm: &term, Index: &first,
 		Commit: &first, Entries: entries}
+}
+
+func unmarshal(bytes []byte) message {
+	m := &raftpb.Message{}
+	fail(proto.Unmarshal(bytes, m))
+	return m
 }
 
 func newHeartbeat(at int64) message {

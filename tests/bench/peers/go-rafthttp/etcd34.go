@@ -29,7 +29,11 @@ type raftNode struct{ *node }
 func (r raftNode) Process(_ context.Context, m raftpb.Message) error {
 	switch m.Type {
 	case raftpb.MsgApp:
-		r.arrived(app, m.Entries[0].Data)
+		var stamp []byte
+		if len(m.Entries) > 0 {
+			stamp = m.Entries[0].Data
+		}
+		r.arrived(app, stamp)
 	case raftpb.MsgHeartbeat:
 		r.arrived(heartbeat, m.Context)
 	default:
@@ -56,6 +60,11 @@ func newMsgApp(first uint64, count, size int, at int64) message {
 	}
 	return raftpb.Message{Type: raftpb.MsgApp, From: sender, To: receiver, Term: 1, LogTerm: 1, Index: first, Commit: first,
 		Entries: entries}
+}
+
+func unmarshal(bytes []byte) (m message) {
+	fail(m.Unmarshal(bytes))
+	return m
 }
 
 func newHeartbeat(at int64) message {

@@ -11,7 +11,9 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"regexp"
 	"sort"
+	"strconv"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -80,6 +82,39 @@ type bench struct {
 	from          transport
 	to            *node
 	index         uint64
+	captured      []message
+}
+
+// readMessages reads what Capture has written: each message after its length as a big-endian u32.
+func readMessages(file string) (messages []message) {
+	rest, err := os.ReadFile(file)
+	fail(err)
+	for len(rest) > 0 {
+		end := 4 + binary.BigEndian.Uint32(rest)
+		messages, rest = append(messages, unmarshal(rest[4:end])), rest[end:]
+	}
+	return messages
+}
+
+// loopbackBytes is the kernel's count, as in WireBytes; 0 where there is none.
+func loopbackBytes() float64 {
+	interfaces, _ := os.ReadFile("/proc/net/dev")
+	found := regexp.MustCompile(`(?m)^\s*lo:\s*(\d+)`).FindSubmatch(interfaces)
+	if found == nil {
+		return 0
+	}
+	bytes, err := strconv.ParseFloat(string(found[1]), 64)
+	fail(err)
+	return bytes
+}
+
+// wire is the end of the line of a run that began at this count.
+func wire(start float64, count uint64) string {
+	bytes := loopbackBytes() - start
+	if bytes == 0 {
+		return ""
+	}
+	return fmt.Sprintf("  wire %.1f B/msg", bytes/float64(count))
 }
 
 func stamped(size int, at int64) []byte {
@@ -91,6 +126,9 @@ func stamped(size int, at int64) []byte {
 func (b *bench) msgApp(at int64) message {
 	first := b.index
 	b.index += uint64(b.entries)
+	if b.captured != nil {
+		return b.captured[first%uint64(len(b.captured))]
+	}
 	return newMsgApp(first, b.entries, b.size, at)
 }
 
@@ -229,6 +267,7 @@ func main() {
 	warmUp := flags.Int("warm-up", 8, "seconds before the first run")
 	seconds := flags.Int("seconds", 30, "how long a run of paced takes")
 	runs := flags.Int("runs", 3, "how many to print")
+	messages := flags.String("messages", "", "the file with the messages of replay, which compare writes")
 	onDemand := flags.Bool("on-demand", false, "before each run print \"ready\" and wait for a line of standard input; end with it")
 	fail(flags.Parse(args))
 
@@ -236,7 +275,7 @@ func main() {
 	if mode == "mixed" {
 		to.pacedKind = heartbeat
 	}
-	if mode != "throughput" {
+	if mode != "throughput" && mode != "replay" {
 		to.latencies = make([]int64, 0, 1<<20)
 	}
 	t1, u1 := listen(sender, newNode(app))
@@ -267,10 +306,19 @@ func main() {
 	case "throughput":
 		b.warmUp(*count, *warmUp)
 		for next() {
-			before := cpuMicros()
+			bytes, before := loopbackBytes(), cpuMicros()
 			seconds := b.saturate(*count)
-			fmt.Printf(name+" size=%d entries=%d n=%d  %s  cpu %.2f us/msg\n", *size, *entries, *count,
-				b.rates(*count, seconds), (cpuMicros()-before)/float64(*count))
+			fmt.Printf(name+" size=%d entries=%d n=%d  %s  cpu %.2f us/msg%s\n", *size, *entries, *count,
+				b.rates(*count, seconds), (cpuMicros()-before)/float64(*count), wire(bytes, *count))
+		}
+	case "replay":
+		b.captured, b.entries = readMessages(*messages), 1
+		b.warmUp(*count, *warmUp)
+		for next() {
+			bytes, before := loopbackBytes(), cpuMicros()
+			seconds := b.saturate(*count)
+			fmt.Printf(name+" replay n=%d  %.0f msg/s  cpu %.2f us/msg%s\n", *count, float64(*count)/seconds,
+				(cpuMicros()-before)/float64(*count), wire(bytes, *count))
 		}
 	case "latency":
 		end := time.Now().Add(time.Duration(*warmUp) * time.Second)
@@ -299,7 +347,7 @@ func main() {
 			fmt.Printf(name+" mixed size=%d rate=%d %s  %s\n", *size, *rate, latencies, b.rates(*count, <-done))
 		}
 	default:
-		fail(fmt.Errorf("mode %q is none of throughput, latency, paced, mixed", mode))
+		fail(fmt.Errorf("mode %q is none of throughput, replay, latency, paced, mixed", mode))
 	}
 }
 

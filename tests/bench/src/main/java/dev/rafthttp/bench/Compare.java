@@ -6,9 +6,12 @@ import dev.rafthttp.bench.compare.Contender;
 import dev.rafthttp.bench.compare.GoPeer;
 import dev.rafthttp.bench.compare.Program;
 import dev.rafthttp.bench.compare.Scenario;
+import dev.rafthttp.bench.compare.SlowLink;
 import dev.rafthttp.bench.compare.Target;
+import dev.rafthttp.bench.compare.Variant;
 import dev.rafthttp.bench.compare.WarmProgram;
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.load.Capture;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Jvm;
@@ -39,7 +42,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class Compare implements Callable<Integer> {
     private static final List<String> PEERS =
-            List.of(GoPeer.NEWEST.toString(), GoPeer.V3_4.toString(), Carrier.GRPC.toString(), Carrier.TCP.toString());
+            List.of(GoPeer.NEWEST.toString(), GoPeer.V3_4.toString(), Carrier.GRPC.toString(), Carrier.TCP.toString(), Variant.NO_CHECKSUMS.toString(), Variant.NO_COMPRESSION.toString());
 
     @Spec
     private CommandSpec spec;
@@ -56,7 +59,8 @@ final class Compare implements Callable<Integer> {
     @Option(
             names = "--peers",
             split = ",",
-            description = "whom to compare with, of go, go-3.4, grpc and tcp, separated by commas (default all)")
+            description = "whom to compare with, of go, go-3.4, grpc, tcp, no-checksums and no-compression,"
+                    + " separated by commas (default all)")
     private List<String> peers = PEERS;
 
     @Option(
@@ -77,10 +81,16 @@ final class Compare implements Callable<Integer> {
             description = "options of each Java process, separated by blanks (default -Xmx2g -XX:+UseParallelGC)")
     private List<String> javaOptions = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
+    @Option(names = "--capture", paramLabel = "FILE", description = Replay.CAPTURE)
+    private @Nullable Path capture;
+
     @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
     private boolean quick;
 
     private final Path module = Checkout.resolve("tests/bench");
+
+    /** The captured stream, as the peers in Go read it. */
+    private final Path messages = module.resolve("target/replay.bin");
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -90,12 +100,20 @@ final class Compare implements Callable<Integer> {
         checkPeers();
         List<Program> programs = programs(scenarios);
         List<String> names = programs.stream().map(Program::name).toList();
+        if (scenarios.stream().anyMatch(Scenario::isReplay)) {
+            new Capture(capture).write(messages);
+        }
         estimate(scenarios, programs);
         out.printf("%s; %s%n%n", machine(programs), command());
         out.println(Comparison.header(names));
         out.flush();
         Map<Target.Verdict, Integer> verdicts = new EnumMap<>(Target.Verdict.class);
         for (Scenario scenario : scenarios) {
+            Optional<String> obstacle = scenario.hasSlowLink() ? SlowLink.obstacle() : Optional.empty();
+            if (obstacle.isPresent()) {
+                spec.commandLine().getErr().println(scenario + " is skipped: " + obstacle.get());
+                continue;
+            }
             Comparison comparison = new Comparison(scenario, names);
             List<Contender> contenders = Contender.of(scenario, programs);
             if (inShort) {
@@ -141,7 +159,7 @@ final class Compare implements Callable<Integer> {
         for (int round = 0; round < scenario.rounds(rounds); round++) {
             for (Contender contender : contenders) {
                 List<String> arguments = new ArrayList<>(scenario.arguments(quick));
-                arguments.addAll(contender.options());
+                arguments.addAll(options(scenario, contender));
                 List<String> lines = contender.program().run(arguments, errors(scenario, contender), err::println);
                 comparison.add(contender.program().name(), contender.carrier(), lines);
             }
@@ -156,7 +174,7 @@ final class Compare implements Callable<Integer> {
         try {
             for (Contender contender : contenders) {
                 List<String> arguments = new ArrayList<>(scenario.shortArguments(quick));
-                arguments.addAll(contender.options());
+                arguments.addAll(options(scenario, contender));
                 arguments.addAll(List.of("--on-demand", "--runs", String.valueOf(rounds + 1)));
                 warm.add(contender.program().warm(arguments, errors(scenario, contender)));
             }
@@ -173,6 +191,16 @@ final class Compare implements Callable<Integer> {
                 each.close();
             }
         }
+    }
+
+    private List<String> options(Scenario scenario, Contender contender) {
+        List<String> options = new ArrayList<>(contender.options());
+        if (scenario.isReplay() && contender.program().isGo()) {
+            options.add("--messages=" + messages);
+        } else if (scenario.isReplay() && capture != null) {
+            options.add("--capture=" + capture);
+        }
+        return options;
     }
 
     private File errors(Scenario scenario, Contender contender) {

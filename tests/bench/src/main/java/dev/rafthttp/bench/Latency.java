@@ -37,7 +37,7 @@ final class Latency implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--rate", rate, 1);
         Arguments.atLeast(spec.commandLine(), "--count", count, 1);
         PacedLoad sender = new PacedLoad(rate);
-        try (Link link = load.carrier().open(sender::arrived)) {
+        try (Link link = load.open(sender::arrived)) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
             Consumer<Message> atOnce = message -> {
                 link.send(message);

@@ -1,6 +1,9 @@
 package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.raftpb.Message;
+import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -10,10 +13,8 @@ final class LoadOptions {
     /** The size of the time stamp in an entry. */
     private static final int LEAST_BYTES = Long.BYTES;
 
-    @Option(
-            names = "--transport",
-            description = "what carries the messages: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
-    private Carrier carrier = Carrier.RAFTHTTP;
+    @Mixin
+    private LinkOptions link = new LinkOptions();
 
     @Option(names = "--size", description = "bytes of data per entry, 8 or more (default ${DEFAULT-VALUE})")
     private int size = 128;
@@ -27,11 +28,16 @@ final class LoadOptions {
     void check(CommandLine command) {
         Arguments.atLeast(command, "--size", size, LEAST_BYTES);
         Arguments.atLeast(command, "--warm-up", warmUpSeconds, 0);
+        link.check(command);
         runs.check(command);
     }
 
     Carrier carrier() {
-        return carrier;
+        return link.carrier();
+    }
+
+    Link open(Consumer<Message> received) {
+        return link.open(received);
     }
 
     int size() {

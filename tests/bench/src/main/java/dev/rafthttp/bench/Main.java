@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
         description = "Measures the transport end to end over loopback, members in one process, beside its peers.",
         subcommands = {
             Throughput.class,
+            Replay.class,
             Latency.class,
             Paced.class,
             Mixed.class,

@@ -51,7 +51,7 @@ final class Mixed implements Callable<Integer> {
         Arrivals received = new Arrivals();
         PacedLoad heartbeats = new PacedLoad(rate);
         ExecutorService other = Executors.newSingleThreadExecutor();
-        try (Link link = load.carrier().open(message -> {
+        try (Link link = load.open(message -> {
             if (message.getType() == MessageType.MsgHeartbeat) {
                 heartbeats.arrived(message);
             } else {

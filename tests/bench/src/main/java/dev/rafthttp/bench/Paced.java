@@ -51,7 +51,7 @@ final class Paced implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         PacedLoad sender = new PacedLoad(rate);
         Arrivals received = new Arrivals();
-        try (Link link = load.carrier().open(message -> {
+        try (Link link = load.open(message -> {
             sender.arrived(message);
             received.add();
         })) {

@@ -60,7 +60,7 @@ final class Soak implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
         Arrivals received = new Arrivals();
         Heap heap = new Heap();
-        try (Link link = load.carrier().open(message -> received.add())) {
+        try (Link link = load.open(message -> received.add())) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
             WindowedLoad sender = new WindowedLoad(link, messages::next, received, window);
             long peakCount = quick ? QUICK_COUNT : count;

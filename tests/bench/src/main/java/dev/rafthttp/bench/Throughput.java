@@ -6,6 +6,7 @@ import dev.rafthttp.bench.load.MsgApps;
 import dev.rafthttp.bench.load.WindowedLoad;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.ProcessCpu;
+import dev.rafthttp.bench.measure.WireBytes;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -35,6 +36,9 @@ final class Throughput implements Callable<Integer> {
     @Option(names = "--window", description = "messages that may be on the way (default ${DEFAULT-VALUE})")
     private long window = 2_048;
 
+    @Option(names = "--random", description = "fill the entries with random bytes instead of zeros")
+    private boolean random;
+
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
@@ -44,15 +48,17 @@ final class Throughput implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
         Arrivals received = new Arrivals();
         ProcessCpu cpu = new ProcessCpu();
-        try (Link link = load.carrier().open(message -> received.add())) {
-            MsgApps messages = new MsgApps(Link.RECEIVER, entries, load.size());
+        try (Link link = load.open(message -> received.add())) {
+            MsgApps messages = new MsgApps(Link.RECEIVER, entries, load.size(), random);
             WindowedLoad sender = new WindowedLoad(link, messages::next, received, window);
             sender.warmUp(count, load.warmUpSeconds());
             while (load.runs().next(out)) {
+                WireBytes wire = new WireBytes();
                 long before = cpu.nanos();
                 double seconds = sender.run(count);
                 double cpuMicros = (cpu.nanos() - before) / 1e3 / count;
-                out.println(Lines.throughput(load.carrier(), load.size(), entries, count, seconds, cpuMicros));
+                out.println(Lines.throughput(load.carrier(), load.size(), entries, count, seconds, cpuMicros)
+                        + wire.perMessage(count));
                 out.flush();
             }
         }

@@ -24,6 +24,8 @@ import picocli.CommandLine;
 /** The commands in runs too short to measure anything. */
 @Tag("bench")
 class CommandsIT {
+    private static final String WIRE = OS.LINUX.isCurrentOs() ? "  wire [\\d.]+ B/msg" : "";
+
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
@@ -42,7 +44,19 @@ class CommandsIT {
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip())
-                .matches(carrier + " size=128 entries=2 n=300  \\d+ msg/s  [\\d.]+ MB/s  cpu [\\d.]+ us/msg");
+                .matches(carrier + " size=128 entries=2 n=300  \\d+ msg/s  [\\d.]+ MB/s  cpu [\\d.]+ us/msg" + WIRE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "replay --peer-compression zstd, replay n=300  \\d+ msg/s",
+        "throughput --random --peer-compression zstd --peer-checksums off, size=128 .* MB/s"
+    })
+    void shouldPrintOneLineWhenItCompresses(String command, String line) {
+        int status = run((command + " --runs 1 --warm-up 0 --count 300").split(" "));
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(out.toString().strip()).matches("rafthttp " + line + "  cpu [\\d.]+ us/msg" + WIRE);
     }
 
     @ParameterizedTest
@@ -150,6 +164,7 @@ class CommandsIT {
         "throughput --entries 0, --entries is 0",
         "throughput --window 0, --window is 0",
         "throughput --transport pigeon, pigeon",
+        "replay --transport tcp --peer-compression zstd, cannot be used with --transport tcp",
         "latency --rate 0, --rate is 0",
         "mixed --count 0, --count is 0",
         "peers --from 3 --to 2, --to is 2",

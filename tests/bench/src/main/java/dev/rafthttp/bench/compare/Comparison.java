@@ -5,6 +5,7 @@ import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Metric;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,9 +39,9 @@ public final class Comparison {
             header.append(' ').append(other).append(" | ratio |");
             rule.append("---|---|");
         }
-        return header.append(" target | verdict |\n")
+        return header.append(" target | verdict | wire bytes per message |\n")
                 .append(rule)
-                .append("---|---|")
+                .append("---|---|---|")
                 .toString();
     }
 
@@ -60,12 +61,17 @@ public final class Comparison {
      * @throws IllegalArgumentException if no line has the numbers of the scenario
      */
     public void add(String program, Carrier carrier, List<String> lines) {
-        for (Metric metric : Row.metrics(scenario, carrier)) {
+        List<Metric> needed = Row.metrics(scenario, carrier);
+        for (Metric metric : EnumSet.of(Metric.WIRE, needed.toArray(Metric[]::new))) {
             List<Double> values = lines.stream()
                     .map(metric::in)
                     .filter(value -> value.isPresent())
                     .map(value -> value.getAsDouble())
                     .toList();
+            if (values.isEmpty() && metric == Metric.WIRE) {
+                // Not every command, build and system counts them.
+                continue;
+            }
             if (values.isEmpty()) {
                 throw new IllegalArgumentException(
                         program + " printed no " + metric.title() + " in " + scenario + ": " + lines);
@@ -109,8 +115,19 @@ public final class Comparison {
                 .append(targets)
                 .append(" | ")
                 .append(checked)
+                .append(" | ")
+                .append(row.equals(Row.of(scenario).get(0)) ? wireBytes() : "")
                 .append(" |\n")
                 .toString();
+    }
+
+    /** {@code rafthttp 120, go 1,540}. */
+    private String wireBytes() {
+        Row wire = new Row(scenario, Carrier.RAFTHTTP, Metric.WIRE, List.of());
+        return programs.stream()
+                .filter(program -> !values(program, wire).isEmpty())
+                .map(program -> program + " " + number(medianOf(values(program, wire))))
+                .collect(Collectors.joining(", "));
     }
 
     private Target.Verdict check(Target target, Row row) {

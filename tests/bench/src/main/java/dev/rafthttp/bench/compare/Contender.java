@@ -22,15 +22,21 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
      */
     public static List<Contender> of(Scenario scenario, List<Program> programs) {
         List<Contender> contenders = new ArrayList<>();
-        for (Program program : programs) {
-            if (program.isBuild()) {
+        for (Program each : programs) {
+            Program program = scenario.hasSlowLink() ? new Program(each.name(), SlowLink.around(each.command())) : each;
+            if (scenario.isCompressed() && program.name().equals(Carrier.RAFTHTTP.toString())) {
+                contenders.add(new Contender(program, Carrier.RAFTHTTP, List.of("--peer-compression=zstd")));
+            } else if (program.isBuild() && !scenario.isCompressed()) {
                 contenders.add(of(scenario, program, Carrier.RAFTHTTP));
                 if (scenario.isForSidecars()) {
                     contenders.add(of(scenario, program, Carrier.SIDECAR));
                 }
             } else if (scenario.takes(program.name())) {
-                boolean isGo = GoPeer.find(program.name()).isPresent();
-                List<String> options = isGo ? List.of() : List.of("--transport", program.name());
+                List<String> options = program.isGo()
+                        ? List.of()
+                        : Variant.find(program.name())
+                                .map(Variant::options)
+                                .orElse(List.of("--transport", program.name()));
                 contenders.add(new Contender(program, Carrier.RAFTHTTP, options));
             }
         }

@@ -25,6 +25,11 @@ public record Program(String name, List<String> command) {
         return name.equals(Carrier.RAFTHTTP.toString()) || name.equals(Comparison.BEFORE);
     }
 
+    /** Whether it is one of etcd's transports. */
+    public boolean isGo() {
+        return GoPeer.find(name).isPresent();
+    }
+
     /**
      * Starts it, and returns when it waits for its first turn.
      *

@@ -15,6 +15,8 @@ public record Row(Scenario scenario, Carrier carrier, Metric metric, List<Target
 
     private static final String GRPC = Carrier.GRPC.toString();
     private static final String TCP = Carrier.TCP.toString();
+    private static final String NO_CHECKSUMS = Variant.NO_CHECKSUMS.toString();
+    private static final String NO_COMPRESSION = Variant.NO_COMPRESSION.toString();
 
     /** All rows, in the order in which they are printed. Rows without a target help to explain the others. */
     private static final List<Row> ALL = List.of(
@@ -22,7 +24,8 @@ public record Row(Scenario scenario, Carrier carrier, Metric metric, List<Target
                     Scenario.THROUGHPUT_128,
                     Metric.MESSAGES,
                     Target.ratioAtLeast(GO, 3, 5),
-                    Target.ratioAtLeast(GRPC, 3, 3)),
+                    Target.ratioAtLeast(GRPC, 3, 3),
+                    Target.ratioAtLeast(NO_CHECKSUMS, 0.95, 0.95)),
             row(Scenario.THROUGHPUT_128, Metric.CPU, Target.ratioAtMost(GO, 0.4, 0.2)),
             row(Scenario.THROUGHPUT_128X64, Metric.MESSAGES, Target.ratioAtLeast(GO, 2.6, 3)),
             row(Scenario.THROUGHPUT_128X64, Metric.CPU),
@@ -31,8 +34,17 @@ public record Row(Scenario scenario, Carrier carrier, Metric metric, List<Target
                     Metric.MEGABYTES,
                     Target.ratioAtLeast(GO, 2, 2),
                     Target.ratioAtLeast(TCP, 0.85, 0.9),
-                    Target.ratioAtLeast(GRPC, 1.5, 1.5)),
+                    Target.ratioAtLeast(GRPC, 1.5, 1.5),
+                    Target.ratioAtLeast(NO_CHECKSUMS, 0.9, 0.9)),
             row(Scenario.THROUGHPUT_1M, Metric.CPU),
+            row(Scenario.RANDOM_4K, Metric.MEGABYTES, Target.ratioAtLeast(NO_COMPRESSION, 0.8, 0.8)),
+            row(Scenario.RANDOM_4K, Metric.CPU),
+            row(Scenario.RANDOM_4K, Metric.WIRE, Target.ratioAtMost(NO_COMPRESSION, 1.01, 1.01)),
+            row(Scenario.REPLAY, Metric.MESSAGES),
+            row(Scenario.REPLAY, Metric.CPU),
+            row(Scenario.REPLAY, Metric.WIRE, Target.ratioAtMost(GO, 0.1, 0.1)),
+            row(Scenario.REPLAY_100MBIT, Metric.MESSAGES, Target.ratioAtLeast(GO, 8, 8)),
+            row(Scenario.REPLAY_100MBIT, Metric.CPU),
             row(Scenario.LATENCY, Metric.P50, Target.ratioAtMost(GO, 1, 0.5), Target.ratioAtMost(TCP, 1.15, 1.15)),
             row(Scenario.LATENCY, Metric.P99, Target.ratioAtMost(GO, 0.6, 0.5)),
             row(Scenario.LATENCY, Metric.P999),

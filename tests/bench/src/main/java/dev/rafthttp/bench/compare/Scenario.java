@@ -25,6 +25,24 @@ public enum Scenario {
             "throughput --size 1048576 --entries 1 --count 4000 --window 32",
             18,
             new ShortRun("throughput --size 1048576 --entries 1 --count 3000 --window 32 --warm-up 7", 8, 2)),
+    RANDOM_4K(
+            "random-4k",
+            "random 4 KiB with zstd, window 2,048",
+            "throughput --size 4096 --random --count 200000 --window 2048",
+            13,
+            new ShortRun("throughput --size 4096 --random --count 200000 --window 2048 --warm-up 7", 8, 1)),
+    REPLAY(
+            "replay",
+            "captured stream with zstd, window 2,048",
+            "replay --count 100000 --window 2048",
+            13,
+            new ShortRun("replay --count 100000 --window 2048 --warm-up 6", 7, 1)),
+    REPLAY_100MBIT(
+            "replay-100mbit",
+            "captured stream with zstd over 100 Mbit/s",
+            "replay --count 20000 --window 2048",
+            16,
+            new ShortRun("replay --count 20000 --window 2048 --warm-up 6", 8, 2)),
     // The JIT compiles for good what has been called 15,000 times, which at this rate takes 8 s, and for what is called
     // less than once a message longer.
     LATENCY("latency", "128 B at 2,000/s", "latency --size 128 --rate 2000 --count 10000 --warm-up 40", 57, null),
@@ -81,6 +99,21 @@ public enum Scenario {
         };
     }
 
+    /** Whether our transport compresses. An older build takes no part then, because it may lack the option. */
+    boolean isCompressed() {
+        return this == RANDOM_4K || isReplay();
+    }
+
+    /** Whether a captured stream is sent. */
+    public boolean isReplay() {
+        return this == REPLAY || this == REPLAY_100MBIT;
+    }
+
+    /** Whether each program runs on a {@link SlowLink}. */
+    public boolean hasSlowLink() {
+        return this == REPLAY_100MBIT;
+    }
+
     /** Whether our builds are also measured with sidecars. */
     public boolean isForSidecars() {
         return this == PACED;
@@ -91,6 +124,15 @@ public enum Scenario {
      * there.
      */
     boolean takes(String peer) {
+        if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
+            return this == THROUGHPUT_128 || this == THROUGHPUT_1M;
+        }
+        if (peer.equals(Variant.NO_COMPRESSION.toString())) {
+            return isCompressed();
+        }
+        if (isCompressed()) {
+            return isReplay() && GoPeer.find(peer).isPresent();
+        }
         return !isOursAlone() && !(this == PACED && peer.equals(Carrier.GRPC.toString()));
     }
 

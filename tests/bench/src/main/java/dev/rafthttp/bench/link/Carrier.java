@@ -24,7 +24,7 @@ public enum Carrier {
      */
     public Link open(Consumer<Message> received) {
         return switch (this) {
-            case RAFTHTTP -> RafthttpLink.pair(received);
+            case RAFTHTTP -> RafthttpLink.pair(received, builder -> {});
             case GRPC -> new GrpcLink(received);
             case TCP -> new TcpLink(received);
             case SIDECAR -> new SidecarLink(received);

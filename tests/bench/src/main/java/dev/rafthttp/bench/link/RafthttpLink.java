@@ -34,15 +34,23 @@ public final class RafthttpLink implements Link {
      * @param count how many receive, their IDs from {@link #RECEIVER}'s on
      */
     public RafthttpLink(int count, Consumer<Message> received) {
-        sender = open(SENDER, count > 1, message -> {});
+        this(count, received, builder -> {});
+    }
+
+    private RafthttpLink(int count, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+        sender = open(SENDER, count > 1, message -> {}, settings);
         for (int i = 0; i < count; i++) {
-            receivers.add(open(new MemberId(RECEIVER.value() + i), count > 1, received));
+            receivers.add(open(new MemberId(RECEIVER.value() + i), count > 1, received, settings));
         }
     }
 
-    /** Connects one sender with one receiver. */
-    public static RafthttpLink pair(Consumer<Message> received) {
-        RafthttpLink link = new RafthttpLink(1, received);
+    /**
+     * Connects one sender with one receiver.
+     *
+     * @param settings changes the defaults of both
+     */
+    public static RafthttpLink pair(Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+        RafthttpLink link = new RafthttpLink(1, received, settings);
         link.connect();
         return link;
     }
@@ -72,8 +80,9 @@ public final class RafthttpLink implements Link {
                 == LANES;
     }
 
-    private static JettyRaftTransport open(MemberId id, boolean isCrowded, Consumer<Message> received) {
+    private static JettyRaftTransport open(MemberId id, boolean isCrowded, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, CLUSTER);
+        settings.accept(builder);
         if (isCrowded) {
             builder.streamTimeout(CROWDED_TIMEOUT).dialTimeout(CROWDED_TIMEOUT);
         }

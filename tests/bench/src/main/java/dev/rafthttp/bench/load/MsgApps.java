@@ -9,16 +9,32 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.SplittableRandom;
 
 /** Makes the MsgApp that a leader would send, one after the other. Each entry has the time at which it was made. */
 public final class MsgApps {
+    /** Random data repeats after so many bytes, far beyond a compressor's window. To draw each entry would take longer than to send it. */
+    private static final int RANDOM_BYTES = 16 << 20;
+
     private final long to;
     private final int entries;
     private final int dataBytes;
+
+    /** Empty if the entries are filled with zeros. */
+    private final byte[] random;
+
     private long index;
 
     /** @param dataBytes of each entry, 8 or more */
     public MsgApps(MemberId to, int entries, int dataBytes) {
+        this(to, entries, dataBytes, false);
+    }
+
+    /** @param isRandom whether the entries cannot be compressed */
+    public MsgApps(MemberId to, int entries, int dataBytes, boolean isRandom) {
+        random = new byte[isRandom ? RANDOM_BYTES + dataBytes : 0];
+        new SplittableRandom(1).nextBytes(random);
         this.to = to.value();
         this.entries = entries;
         this.dataBytes = dataBytes;
@@ -34,9 +50,17 @@ public final class MsgApps {
                 .setIndex(index)
                 .setCommit(index);
         for (int i = 0; i < entries; i++) {
-            message.addEntries(Entry.newBuilder().setTerm(1).setIndex(++index).setData(stamped(dataBytes, nanos)));
+            message.addEntries(Entry.newBuilder().setTerm(1).setIndex(++index).setData(stamped(data(), nanos)));
         }
         return message.build();
+    }
+
+    private byte[] data() {
+        if (random.length == 0) {
+            return new byte[dataBytes];
+        }
+        int from = (int) (index * dataBytes % RANDOM_BYTES);
+        return Arrays.copyOfRange(random, from, from + dataBytes);
     }
 
     /** A heartbeat with the time at which it was made. */
@@ -46,12 +70,11 @@ public final class MsgApps {
                 .setFrom(Link.SENDER.value())
                 .setTo(Link.RECEIVER.value())
                 .setTerm(1)
-                .setContext(stamped(Long.BYTES, nanos))
+                .setContext(stamped(new byte[Long.BYTES], nanos))
                 .build();
     }
 
-    private static ByteString stamped(int bytes, long nanos) {
-        byte[] data = new byte[bytes];
+    private static ByteString stamped(byte[] data, long nanos) {
         ByteBuffer.wrap(data).order(ByteOrder.LITTLE_ENDIAN).putLong(nanos);
         return UnsafeByteOperations.unsafeWrap(data);
     }

@@ -9,6 +9,7 @@ public enum Metric {
     MESSAGES("messages/s", "([\\d.]+) msg/s"),
     MEGABYTES("MB/s", "([\\d.]+) MB/s"),
     CPU("CPU µs per message", "cpu ([\\d.]+) us/msg"),
+    WIRE("wire bytes per message", "wire ([\\d.]+) B/msg"),
     P50("p50 µs", "p50=([\\d.]+)us"),
     P99("p99 µs", "p99=([\\d.]+)us"),
     P999("p99.9 µs", "p999=([\\d.]+)us"),

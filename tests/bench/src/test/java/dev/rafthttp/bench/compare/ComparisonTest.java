@@ -9,6 +9,7 @@ import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Metric;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,11 +31,41 @@ class ComparisonTest {
         assertThat(comparison.rows().lines())
                 .containsExactly(
                         "| 128 B, 1 entry, window 2,048: messages/s | 4,000 | 1,000 | 4.00 × |"
-                                + " ≥ 3 × go-3.4 (goal 5); ≥ 3 × grpc | met; not measured |",
+                                + " ≥ 3 × go-3.4 (goal 5); ≥ 3 × grpc; ≥ 0.95 × no-checksums"
+                                + " | met; not measured; not measured |  |",
                         "| 128 B, 1 entry, window 2,048: CPU µs per message | 0.50 | 2.00 | 0.25 × |"
-                                + " ≤ 0.4 × go-3.4 (goal 0.2) | met |");
+                                + " ≤ 0.4 × go-3.4 (goal 0.2) | met |  |");
         assertThat(comparison.verdicts())
-                .containsOnly(entry(Target.Verdict.MET, 2), entry(Target.Verdict.NOT_MEASURED, 1));
+                .containsOnly(entry(Target.Verdict.MET, 2), entry(Target.Verdict.NOT_MEASURED, 2));
+    }
+
+    @Test
+    void shouldFillTheColumnOfWireBytesWhenProgramsCountThem() {
+        List<String> programs = List.of("rafthttp", "before", "go-3.4");
+        Comparison comparison = new Comparison(Scenario.THROUGHPUT_128X64, programs);
+        comparison.add("rafthttp", List.of(line(9, 1).get(0) + "  wire 120.0 B/msg"));
+        comparison.add("before", line(9, 1));
+        comparison.add("go-3.4", List.of(line(9, 1).get(0) + "  wire 1540.0 B/msg"));
+
+        assertThat(Comparison.header(programs)).contains("| wire bytes per message |\n");
+        assertThat(comparison.rows().lines().toList().get(0)).endsWith("| rafthttp 120, go-3.4 1,540 |");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "THROUGHPUT_1M, rafthttp --transport rafthttp; before --transport rafthttp; go; tcp --transport tcp;"
+                + " no-checksums --peer-checksums=off",
+        "RANDOM_4K, rafthttp --peer-compression=zstd; no-compression --peer-compression=off",
+        "REPLAY_100MBIT, rafthttp --peer-compression=zstd; go; no-compression --peer-compression=off"
+    })
+    void shouldChooseTheContendersWhenAScenarioIsAboutAFeature(Scenario scenario, String expected) {
+        List<Program> programs = Stream.of("rafthttp", "before", "go", "tcp", "no-checksums", "no-compression")
+                .map(name -> new Program(name, List.of()))
+                .toList();
+
+        assertThat(Contender.of(scenario, programs))
+                .map(each -> (each + " " + String.join(" ", each.options())).strip())
+                .containsExactly(expected.split("; "));
     }
 
     @Test
@@ -72,11 +103,11 @@ class ComparisonTest {
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
-                        "| 256 peers in one process: messages/s | 2,100,000 |  |  |  |  |",
-                        "| 256 peers in one process: CPU µs per message | 0.89 |  |  |  |  |",
-                        "| 256 peers in one process: CPU per message ÷ one peer's | 1.60 |  |  | ≤ 2.2 (goal 1.5) | met |",
-                        "| 256 peers in one process: additional threads | -2.00 |  |  | ≤ 4 (goal 0) | goal met |",
-                        "| 256 peers in one process: KiB of heap per peer at rest | 93.00 |  |  | ≤ 256 | met |");
+                        "| 256 peers in one process: messages/s | 2,100,000 |  |  |  |  |  |",
+                        "| 256 peers in one process: CPU µs per message | 0.89 |  |  |  |  |  |",
+                        "| 256 peers in one process: CPU per message ÷ one peer's | 1.60 |  |  | ≤ 2.2 (goal 1.5) | met |  |",
+                        "| 256 peers in one process: additional threads | -2.00 |  |  | ≤ 4 (goal 0) | goal met |  |",
+                        "| 256 peers in one process: KiB of heap per peer at rest | 93.00 |  |  | ≤ 256 | met |  |");
     }
 
     private static List<String> paced(double p50, double cpu, double sidecarsCpu) {
@@ -103,15 +134,15 @@ class ComparisonTest {
         assertThat(comparison.rows().lines())
                 .contains(
                         title
-                                + ": CPU µs per message | 60.00 | 120 | 0.50 × | 80.00 | 0.75 × | 50.00 | 1.20 × | ≤ 1 × go-3.4 | met |",
+                                + ": CPU µs per message | 60.00 | 120 | 0.50 × | 80.00 | 0.75 × | 50.00 | 1.20 × | ≤ 1 × go-3.4 | met |  |",
                         title
-                                + ": p50 µs | 22.00 | 44.00 | 0.50 × | 40.00 | 0.55 × | 20.00 | 1.10 × | ≤ 1.15 × tcp | met |",
+                                + ": p50 µs | 22.00 | 44.00 | 0.50 × | 40.00 | 0.55 × | 20.00 | 1.10 × | ≤ 1.15 × tcp | met |  |",
                         title
                                 + " through two sidecars: CPU µs per message | 250 | 500 | 0.50 × | 80.00 | 3.13 × | 50.00 | 5.00 ×"
-                                + " | ≤ 3 × go-3.4 | **missed** |",
+                                + " | ≤ 3 × go-3.4 | **missed** |  |",
                         title
                                 + " through two sidecars: CPU µs per message of the sidecars alone | 200 | 400 | 0.50 × |  |  |  | "
-                                + " |  |  |");
+                                + " |  |  |  |");
     }
 
     @Test

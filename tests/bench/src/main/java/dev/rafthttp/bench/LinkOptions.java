@@ -1,0 +1,55 @@
+package dev.rafthttp.bench;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.bench.link.RafthttpLink;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.zstd.ZstdCompression;
+import java.util.function.Consumer;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** The options that say what carries the messages, and how. */
+final class LinkOptions {
+    @Option(
+            names = "--transport",
+            description = "what carries the messages: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
+    private Carrier carrier = Carrier.RAFTHTTP;
+
+    @Option(names = "--peer-compression", description = "with rafthttp: off or zstd (default off)")
+    private Algorithm compression = Algorithm.OFF;
+
+    @Option(names = "--peer-checksums", description = "with rafthttp: auto, on or off (default auto, which is on here)")
+    private Checksums checksums = Checksums.AUTO;
+
+    private enum Algorithm {
+        OFF,
+        ZSTD
+    }
+
+    void check(CommandLine command) {
+        if (carrier != Carrier.RAFTHTTP && (compression != Algorithm.OFF || checksums != Checksums.AUTO)) {
+            throw new ParameterException(
+                    command, "--peer-compression and --peer-checksums cannot be used with --transport " + carrier);
+        }
+    }
+
+    Carrier carrier() {
+        return carrier;
+    }
+
+    /** As {@link Carrier#open}. */
+    Link open(Consumer<Message> received) {
+        if (carrier != Carrier.RAFTHTTP) {
+            return carrier.open(received);
+        }
+        return RafthttpLink.pair(received, builder -> {
+            builder.checksums(checksums);
+            if (compression == Algorithm.ZSTD) {
+                builder.compression(new ZstdCompression());
+            }
+        });
+    }
+}

@@ -1,0 +1,81 @@
+package dev.rafthttp.bench;
+
+import dev.rafthttp.bench.link.Link;
+import dev.rafthttp.bench.load.Arrivals;
+import dev.rafthttp.bench.load.Capture;
+import dev.rafthttp.bench.load.WindowedLoad;
+import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.ProcessCpu;
+import dev.rafthttp.bench.measure.WireBytes;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Measures how fast one member can send a captured stream to another, and in how many bytes. */
+@Command(
+        name = "replay",
+        description = "messages per second and wire bytes of a captured stream",
+        mixinStandardHelpOptions = true)
+final class Replay implements Callable<Integer> {
+    static final String CAPTURE =
+            "the body of a msgappv2 stream without blocks, to replay (default: a leader's under Kubernetes)";
+
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin
+    private LinkOptions transport = new LinkOptions();
+
+    @Mixin
+    private Runs runs = new Runs(3);
+
+    @Option(names = "--capture", paramLabel = "FILE", description = CAPTURE)
+    private @Nullable Path file;
+
+    @Option(names = "--count", description = "messages per run; the capture repeats (default ${DEFAULT-VALUE})")
+    private long count = 100_000;
+
+    @Option(names = "--window", description = "messages that may be on the way (default ${DEFAULT-VALUE})")
+    private long window = 2_048;
+
+    @Option(names = "--warm-up", description = "seconds before the first run (default ${DEFAULT-VALUE})")
+    private int warmUpSeconds = 8;
+
+    @Override
+    public Integer call() throws IOException {
+        PrintWriter out = spec.commandLine().getOut();
+        transport.check(spec.commandLine());
+        runs.check(spec.commandLine());
+        Arguments.atLeast(spec.commandLine(), "--count", count, 1);
+        Arguments.atLeast(spec.commandLine(), "--window", window, 1);
+        Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
+        Capture capture = new Capture(file);
+        Arrivals received = new Arrivals();
+        ProcessCpu cpu = new ProcessCpu();
+        try (Link link = transport.open(message -> received.add())) {
+            WindowedLoad sender = new WindowedLoad(link, nanos -> capture.next(), received, window);
+            sender.warmUp(count, warmUpSeconds);
+            while (runs.next(out)) {
+                WireBytes wire = new WireBytes();
+                long before = cpu.nanos();
+                double seconds = sender.run(count);
+                out.println(Lines.format(
+                        "%s replay n=%d  %.0f msg/s  cpu %.2f us/msg%s",
+                        transport.carrier(),
+                        count,
+                        count / seconds,
+                        (cpu.nanos() - before) / 1e3 / count,
+                        wire.perMessage(count)));
+                out.flush();
+            }
+        }
+        return 0;
+    }
+}

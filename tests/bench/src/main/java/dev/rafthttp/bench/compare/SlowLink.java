@@ -1,0 +1,32 @@
+package dev.rafthttp.bench.compare;
+
+import dev.rafthttp.testkit.Command;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Runs a program in a network namespace of its own, whose loopback interface carries 100 Mbit/s for both directions together. */
+public final class SlowLink {
+    private static final String SCRIPT = "PATH=$PATH:/usr/sbin:/sbin && ip link set lo mtu 1500 up"
+            + " && tc qdisc add dev lo root tbf rate 100mbit burst 32kb latency 100ms && exec \"$@\"";
+
+    private SlowLink() {}
+
+    static List<String> around(List<String> command) {
+        List<String> whole = new ArrayList<>(List.of("unshare", "--net", "--map-root-user", "sh", "-c", SCRIPT, "sh"));
+        whole.addAll(command);
+        return whole;
+    }
+
+    /** The reason why there can be no such link here; empty if there can. */
+    public static Optional<String> obstacle() {
+        // Through a shell, so that a missing unshare is a result too.
+        List<String> trial = new ArrayList<>(List.of("sh", "-c", "\"$@\"", "sh"));
+        trial.addAll(around(List.of("true")));
+        Command.Result result = Command.of(trial).run();
+        return result.status() == 0
+                ? Optional.empty()
+                : Optional.of("it needs unshare, ip, tc and the right to make namespaces: "
+                        + result.output().strip());
+    }
+}

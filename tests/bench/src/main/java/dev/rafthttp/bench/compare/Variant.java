@@ -1,0 +1,33 @@
+package dev.rafthttp.bench.compare;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** This build with a feature switched off. It takes part as a peer, so that a ratio shows what the feature costs. */
+public enum Variant {
+    NO_CHECKSUMS("no-checksums", "--peer-checksums=off"),
+    NO_COMPRESSION("no-compression", "--peer-compression=off");
+
+    private final String label;
+    private final String option;
+
+    Variant(String label, String option) {
+        this.label = label;
+        this.option = option;
+    }
+
+    static Optional<Variant> find(String name) {
+        return Stream.of(values()).filter(each -> each.label.equals(name)).findFirst();
+    }
+
+    List<String> options() {
+        return List.of(option);
+    }
+
+    /** Its name in options and tables. */
+    @Override
+    public String toString() {
+        return label;
+    }
+}
