@@ -5,6 +5,16 @@ import static dev.rafthttp.SnapshotStatus.FINISH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Objects;
+import java.util.HexFormat;
+import java.util.HashSet;
+import java.util.Set;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.fixture.CountedDeflate;
+import dev.rafthttp.PeerStatus.Encoding;
+import dev.rafthttp.Lane;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
@@ -58,6 +68,8 @@ class SnapshotUploadIT {
     private final Path file;
     private final FileSnapshotStore store;
     private final HttpProxy proxy = new HttpProxy(NOWHERE, HttpProxy.Chunked.PASSED);
+    private final Compression deflate = new CountedDeflate();
+    private final Set<MemberId> compressing = new HashSet<>();
     private JettyRaftTransport follower;
     private JettyRaftTransport leader;
 
@@ -75,11 +87,13 @@ class SnapshotUploadIT {
         leader.close();
         follower.close();
         proxy.close();
+        await().until(() -> deflate.nativeBytes() == 0);
     }
 
     /** No timeout is so short that a busy machine causes a retry. */
     private JettyRaftTransport.Builder member(MemberId id) {
-        return JettyRaftTransport.builder(id, new ClusterId(0xcafe))
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe));
+        return (compressing.contains(id) ? builder.compression(deflate) : builder)
                 .dialTimeout(PATIENCE)
                 .streamTimeout(PATIENCE)
                 .snapshotTimeout(PATIENCE)
@@ -214,6 +228,34 @@ class SnapshotUploadIT {
         assertResumed();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldResumeACompressedUploadWhenTheReceiverHasRestarted(boolean withCompression) throws IOException {
+        Files.writeString(file, HexFormat.of().formatHex(new GeneratedData(1, BYTES / 2).readAllBytes()));
+        leader.close();
+        follower.close();
+        compressing.addAll(List.of(LEADER, FOLLOWER));
+        follower = startFollower();
+        leader = startLeader();
+        CompletionStage<Void> outcome = sendBeginning();
+        assertThat(encoding(leader).bytesAfter()).isLessThan(encoding(leader).bytesBefore());
+
+        proxy.target = NOWHERE;
+        follower.close();
+        resetHeld();
+        compressing.removeIf(id -> id.equals(FOLLOWER) && !withCompression);
+        follower = startFollower();
+
+        assertThat(outcome).succeedsWithin(PATIENCE);
+        assertThat(encoding(leader).compression().isPresent()).isEqualTo(withCompression);
+        assertArrived(outcome, FINISH);
+        assertResumed();
+    }
+
+    private static Encoding encoding(JettyRaftTransport member) {
+        return Objects.requireNonNull(member.status().peers().get(0).lanes().get(Lane.PIPELINE)).encoding();
+    }
+
     @Test
     void shouldResumeAStreamWhenTheSenderHasRestarted() throws IOException {
         CompletionStage<Void> first = sendBeginning();
@@ -254,6 +296,7 @@ class SnapshotUploadIT {
             assertArrived(send(), FINISH);
 
             assertThat(retries).containsOnlyOnce("INBOUND DAMAGED", "OUTBOUND DAMAGED");
+            assertThat(encoding(follower).checksumMismatches()).isOne();
             assertThat(log.warnings())
                     .anyMatch(line -> line.contains("(damaged)") && line.contains("checksum mismatch (bytes 0 to "));
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.simulation;
 
+import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Entry;
@@ -51,9 +52,13 @@ final class Checker {
         this.world = world;
     }
 
+    /** The first half can be compressed, and the second cannot. */
     private static ByteString randomBytes(int size) {
         byte[] bytes = new byte[size];
         new SplittableRandom(1).nextBytes(bytes);
+        for (int i = 0; i < size / 2; i += 64) {
+            Arrays.fill(bytes, i, i + 60, (byte) 0);
+        }
         return ByteString.copyFrom(bytes);
     }
 

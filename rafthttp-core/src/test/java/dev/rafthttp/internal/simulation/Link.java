@@ -221,6 +221,14 @@ final class Link implements PeerListener {
             settled += lane.delivered() + lane.inDoubt();
             inDoubt += lane.inDoubt();
         }
+        peer.status().lanes().forEach((lane, status) -> {
+            if (status.encoding().bytesAfter() < status.encoding().bytesBefore()) {
+                checker.saw("compressed on " + lane.label());
+            }
+            if (status.encoding().checksumMismatches() > 0) {
+                checker.saw("damaged on " + lane.label());
+            }
+        });
         require(openStreams == 0 && !waitsForSpace, "a stream or a sender is left");
         require(peer.status().snapshots().isEmpty(), "a snapshot is left in the status");
         // etcd's dialect confirms nothing, so what is lost on its streams is not counted.

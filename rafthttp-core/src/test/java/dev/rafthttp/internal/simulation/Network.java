@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.simulation;
 
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class Network {
 
     private final World world;
+    private final Checker checker;
     private final Function<MemberId, Member> members;
 
     /** The ends of streams that a process knows of. */
@@ -77,7 +79,8 @@ final class Network {
     private long isolated;
 
     /** @param members gives the latest process of a member */
-    Network(World world, Function<MemberId, Member> members) {
+    Network(World world, Checker checker, Function<MemberId, Member> members) {
+        this.checker = checker;
         this.world = world;
         this.members = members;
     }
@@ -104,7 +107,7 @@ final class Network {
         return losesPosts;
     }
 
-    /** Whether the posts of batches and snapshots, or their responses, are lost now and then. */
+    /** Whether the posts of batches and snapshots, or their responses, are lost or damaged now and then. */
     void setLosesPosts(boolean loses) {
         losesPosts = loses;
     }
@@ -218,6 +221,23 @@ final class Network {
         };
     }
 
+    /** Each end may have TLS, since a proxy may terminate it, and some readers do not know {@code full-acks}. */
+    private Extensions negotiate(Member writer, Member reader) {
+        Extensions offer = Extensions.offer(writer.config, world.chance(3));
+        List<String> offered = new ArrayList<>(tokens(offer));
+        if (world.chance(4)) {
+            offered.remove(Protocol.FULL_ACKS);
+        }
+        Extensions picked = Extensions.pick(reader.config, world.chance(3), offered::contains);
+        world.require(offer.retain(tokens(picked)::contains).equals(picked), () -> "the writer does not use " + picked);
+        tokens(picked).forEach(checker::saw);
+        return picked;
+    }
+
+    private static List<String> tokens(Extensions extensions) {
+        return List.of(extensions.header().orElse("base").split(", "));
+    }
+
     /** Feeds a receiver from a socket. */
     private void receive(Socket socket, StreamReceiver receiver, Runnable end) {
         socket.readBy(new Socket.Reader() {
@@ -312,14 +332,14 @@ final class Network {
 
         @Override
         void serve(Socket far, Peer sender) {
-            boolean hasFullAcks = !world.chance(4);
+            Extensions agreed = negotiate(client, far.owner);
             if (isProxied()) {
                 world.after(PROXY_MAX_AGE.toNanos(), () -> {
                     far.reset();
                     near().reset();
                 });
             }
-            far.send(() -> attach(hasFullAcks));
+            far.send(() -> attach(agreed));
             // A stream that has ended properly leaves its connection open for the last acknowledgement.
             boolean[] released = {false};
             InboundStream connection = new InboundStream() {
@@ -336,8 +356,8 @@ final class Network {
                 }
             };
             StreamReceiver receiver =
-                    sender.accept(type, connection, far.owner.config.streamTimeout(), dial, Extensions.NONE);
-            AckWriter acks = receiver.acknowledgeTo(far::write, hasFullAcks, far.owner.config);
+                    sender.accept(type, connection, far.owner.config.streamTimeout(), dial, agreed);
+            AckWriter acks = receiver.acknowledgeTo(far::write, agreed.hasFullAcks(), far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
                 released[0] = true;
@@ -350,11 +370,12 @@ final class Network {
             acks.start();
         }
 
-        private void attach(boolean hasFullAcks) {
+        private void attach(Extensions agreed) {
             granted = true;
-            OutboundStream attached = peer.attach(type, near(), true);
+            near().hasChecksums = agreed.hasChecksums();
+            OutboundStream attached = peer.attach(type, near(), agreed);
             stream = attached;
-            AcknowledgementReader acks = new AcknowledgementReader(hasFullAcks, attached::acknowledged);
+            AcknowledgementReader acks = new AcknowledgementReader(agreed.hasFullAcks(), attached::acknowledged);
             near().readBy(new Socket.Reader() {
                 @Override
                 public boolean bytes(ByteBuffer arrived) {
@@ -395,6 +416,7 @@ final class Network {
         private final BatchSender sender;
         private final DialNumber dial;
         private final String id = Long.toHexString(world.random.nextLong());
+        private Extensions agreed = Extensions.NONE;
 
         Batches(Member client, Peer peer, StreamType type, DialledStream.Listener listener) {
             this.client = client;
@@ -427,7 +449,12 @@ final class Network {
             BatchReceiver.Responder responder = new BatchReceiver.Responder() {
                 @Override
                 public void respond(Batch.Response response) {
-                    far.send(() -> outcome.responded(response));
+                    far.send(() -> {
+                        if (batch.position() == Batch.Position.FIRST) {
+                            outcome.negotiated(agreed);
+                        }
+                        outcome.responded(response);
+                    });
                 }
 
                 @Override
@@ -439,10 +466,23 @@ final class Network {
             Optional<Peer> from = Optional.ofNullable(far.owner.peer(client.id));
             from.flatMap(known -> known.batches(type, id))
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
-                            .map(known -> known.acceptBatches(type, id, dial, Extensions.NONE)))
+                            .map(known -> {
+                                agreed = negotiate(client, far.owner);
+                                return known.acceptBatches(type, id, dial, agreed);
+                            }))
                     .ifPresentOrElse(
-                            stream -> stream.receive(batch, responder),
+                            stream -> stream.receive(perhapsDamaged(batch), responder),
                             () -> responder.refuse(Refusal.UNKNOWN_STREAM, "unknown"));
+        }
+
+        private Batch perhapsDamaged(Batch batch) {
+            if (!losesPosts || !agreed.hasChecksums() || !batch.body().hasRemaining() || !world.chance(60)) {
+                return batch;
+            }
+            byte[] body = new byte[batch.body().remaining()];
+            batch.body().duplicate().get(body);
+            world.flipBit(body);
+            return new Batch(batch.offset(), batch.position(), ByteBuffer.wrap(body));
         }
 
         @Override

@@ -1,5 +1,8 @@
 package dev.rafthttp.internal.simulation;
 
+import dev.rafthttp.fixture.CountedDeflate;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.Checksums;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -33,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The faults end. Every lane must get a stream again and empty its queue, and no other connection may stay open.
  *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed. A
  *       snapshot must arrive.
- *   <li>Everything is closed. Each message must be accounted for, and no memory, connection, timer or file may be left.
+ *   <li>Everything is closed. Each message must be accounted for, and no memory, compressor, connection, timer or file may be left.
  * </ol>
  */
 final class Simulation {
@@ -55,6 +58,9 @@ final class Simulation {
     private final List<Link> allLinks = new ArrayList<>();
     private boolean hasDefaultTimeouts;
     private boolean hasSnapshots;
+    private boolean hasCompression;
+    private boolean hasQuietStreams;
+    private final Compression compression = new CountedDeflate();
 
     /** By the bits of the two members' IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();
@@ -66,7 +72,7 @@ final class Simulation {
         world = new World(seed);
         checker = new Checker(world);
         snapshots = new Snapshots(world, checker);
-        network = new Network(world, this::member);
+        network = new Network(world, checker, this::member);
     }
 
     /** @throws AssertionError with the seed, if a guarantee is violated */
@@ -126,6 +132,7 @@ final class Simulation {
         long roundTrip = world.anyOf(List.of(80, 300, 600, 1_100)) * World.MILLIS;
         network.setDistance(roundTrip / 2);
         hasDefaultTimeouts = true;
+        hasCompression = world.chance(4);
         start(3);
         // The prober is part of the client module.
         allLinks.forEach(link -> link.peer.probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
@@ -169,6 +176,8 @@ final class Simulation {
     private void run() {
         // Only some histories, because the data takes time to hash.
         hasSnapshots = world.chance(3);
+        hasCompression = world.chance(4);
+        hasQuietStreams = world.chance(3);
         start(3 + world.random.nextInt(3));
         members.stream()
                 .filter(member -> world.chance(4))
@@ -190,6 +199,7 @@ final class Simulation {
         TransportConfig.Builder config = TransportConfig.builder(id, new ClusterId(1))
                 .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
                 .pipeline(1 + world.random.nextInt(4), 8)
+                .checksums(world.anyOf(List.of(Checksums.values())))
                 .maxMessageBytes(1 << 20)
                 .maxPostBytes(128 << 10)
                 .snapshotTimeout(Duration.ofMillis(2_400))
@@ -199,6 +209,13 @@ final class Simulation {
         if (!hasDefaultTimeouts) {
             // Shorter than the faults.
             config.streamTimeout(Duration.ofSeconds(2)).pullStreams(Duration.ofSeconds(2), Duration.ofMillis(100));
+        }
+        if (hasQuietStreams && !world.chance(4)) {
+            // The shortest with which a member agrees to be quiet.
+            config.streamTimeout(Duration.ofSeconds(5));
+        }
+        if (hasCompression && !world.chance(4)) {
+            config.compression(compression);
         }
         Member member = new Member(world, checker, snapshots, config.build());
         disk.ifPresent(mounted -> member.mount(mounted, !world.chance(12)));
@@ -327,11 +344,15 @@ final class Simulation {
     }
 
     private void breakConnection(Socket socket, long nanos) {
-        switch (world.random.nextInt(5)) {
+        switch (world.random.nextInt(7)) {
             case 0 -> socket.stall(nanos);
             case 1 -> socket.silence();
             // Half open: the other end does not notice.
             case 2 -> socket.reset();
+            case 3, 4 -> {
+                socket.flipBit();
+                socket.other().flipBit();
+            }
             default -> {
                 socket.reset();
                 socket.other().reset();
@@ -455,6 +476,7 @@ final class Simulation {
         allProcesses.forEach(member ->
                 world.require(member.received.bytes() == 0, () -> "memory is not released: " + member.received));
         world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets are left");
+        world.require(compression.nativeBytes() == 0, () -> compression.nativeBytes() + " compressors or decompressors are left");
         world.require(!world.hasSteps(), () -> "a timer is left");
         if (hasSnapshots) {
             snapshots.checkClosed();

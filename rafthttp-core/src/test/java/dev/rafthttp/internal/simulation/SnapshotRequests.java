@@ -111,12 +111,12 @@ final class SnapshotRequests implements SnapshotClient {
             List<ByteBuffer> pieces = List.of(body.flip());
             isDamaged = isFault(40);
             if (isDamaged) {
-                body.array()[world.random.nextInt(body.limit())] ^= (byte) (1 << world.random.nextInt(Byte.SIZE));
+                world.flipBit(body.array());
             }
-            // Some damage escapes the checksum.
-            return isDamaged && world.chance(3)
+            // Some damage escapes the checksum. In a compressed part it would end the upload.
+            return isDamaged && !part.isCompressed() && world.chance(3)
                     ? Part.of(part.id(), part.offset(), pieces)
-                    : new Part(part.id(), part.offset(), part.crc32c(), pieces);
+                    : new Part(part.id(), part.offset(), part.crc32c(), pieces, part.isCompressed());
         }
 
         private void serve(Socket far, UploadRequest request) {

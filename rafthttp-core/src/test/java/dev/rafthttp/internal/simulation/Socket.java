@@ -43,6 +43,14 @@ final class Socket implements StreamSink, InboundStream {
     /** Nothing leaves this end any more, and nobody is told. */
     private boolean silenced;
 
+    /** Whether a bit is to be flipped in the next bytes that leave this end, and whether that has happened. */
+    private boolean flipsNext;
+
+    private boolean hasFlipped;
+
+    /** Whether what this end writes has checksums. */
+    boolean hasChecksums;
+
     private boolean otherHasClosed;
     private boolean paused;
     private @Nullable Reader reader;
@@ -80,6 +88,8 @@ final class Socket implements StreamSink, InboundStream {
         return open
                 && other.open
                 && !silenced
+                && !flipsNext
+                && !hasFlipped
                 && !other.silenced
                 && Math.max(lastDue, other.lastDue) <= world.now() + latency;
     }
@@ -135,6 +145,11 @@ final class Socket implements StreamSink, InboundStream {
             int most = Math.min(window, writing.remaining());
             byte[] bytes = new byte[world.chance(3) ? 1 + world.random.nextInt(most) : most];
             writing.get(bytes);
+            if (flipsNext) {
+                flipsNext = false;
+                hasFlipped = true;
+                world.flipBit(bytes);
+            }
             window -= bytes.length;
             transmit(ByteBuffer.wrap(bytes), () -> {});
         }
@@ -162,7 +177,9 @@ final class Socket implements StreamSink, InboundStream {
                 acknowledge(segment.size);
                 segment.event.run();
             } catch (RaftTransportException e) {
-                world.require(!(e instanceof CorruptFrameException), () -> "a stream was corrupt: " + e);
+                world.require(
+                        !(e instanceof CorruptFrameException) || (other.hasFlipped && e.toString().contains("altered on its way")),
+                        () -> "a stream was corrupt: " + e);
                 close(e);
             }
         }
@@ -214,6 +231,11 @@ final class Socket implements StreamSink, InboundStream {
     /** What is sent from now on arrives late. */
     void stall(long nanos) {
         other.lastDue = Math.max(other.lastDue, world.now() + nanos);
+    }
+
+    /** Damages the next bytes, if they have a checksum. */
+    void flipBit() {
+        flipsNext = hasChecksums;
     }
 
     /** Nothing that this end sends arrives any more. Without its ACKs, the other end soon stops too. */

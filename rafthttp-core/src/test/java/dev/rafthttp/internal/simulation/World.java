@@ -117,6 +117,10 @@ final class World {
         return choices.get(random.nextInt(choices.size()));
     }
 
+    void flipBit(byte[] bytes) {
+        bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+    }
+
     /** Runs a task that belongs to no process. */
     void after(long nanos, Runnable task) {
         add(null, nanos, task);

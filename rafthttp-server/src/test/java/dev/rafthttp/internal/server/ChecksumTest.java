@@ -3,6 +3,8 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.internal.snapshot.UploadHeaders;
+import java.util.List;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.internal.codec.BlockEncoder;
@@ -19,7 +21,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A peer sends an intact block, and then one with two messages, of which the second is damaged. */
+/** What a member does with bytes that were damaged on their way. */
 class ChecksumTest {
     private final ReceivingMember member = new ReceivingMember(builder -> builder.streamTimeout(Duration.ofMinutes(1)));
     private final LogLines log = LogLines.named("dev.rafthttp");
@@ -60,6 +62,31 @@ class ChecksumTest {
         assertNoticed();
     }
 
+    @Test
+    void shouldRefuseCountAndLogWhenAPostIsDamaged() throws IOException {
+        byte[] body = frames.message(1).toByteArray();
+        String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(body)));
+
+        assertThat(post(digest, frames.message(2).toByteArray())).isEqualTo(400);
+        assertThat(post("crc32c=:damaged:", body)).isEqualTo(400);
+        assertThat(post("md5=:AAAA:, " + digest, body)).isEqualTo(204);
+        assertThat(post("md5=:AAAA:", body)).isEqualTo(204);
+
+        PeerStatus peer = member.all().get(0).status();
+        assertThat(member.processed).containsExactly(frames.message(1), frames.message(1));
+        assertThat(Objects.requireNonNull(peer.lanes().get(Lane.PIPELINE)).encoding().checksumMismatches()).isEqualTo(2);
+        await().untilAsserted(() -> assertThat(log.warnings())
+                .anyMatch(line -> line.contains("member \"" + peer.id()) && line.contains("altered on their way")));
+    }
+
+    private int post(String digest, byte[] body) throws IOException {
+        Request request = new Request("POST", Protocol.PIPELINE_PATH)
+                .with("Content-Length", Integer.toString(body.length))
+                .with(UploadHeaders.CONTENT_DIGEST, digest);
+        return ScriptedPeer.exchange(member, request, body).status();
+    }
+
+    /** An intact block, and then one with two messages, of which the second is damaged. */
     private byte[] blocks() throws IOException {
         ByteBuffer stream = ByteBuffer.allocate(1 << 10);
         try (BlockEncoder encoder = new BlockEncoder(true, Optional.empty())) {

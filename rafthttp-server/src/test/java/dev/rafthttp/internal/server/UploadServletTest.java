@@ -3,6 +3,8 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -33,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How the bodies of parts are read. */
 class UploadServletTest {
     private final MemoryBudget budget = new MemoryBudget(256 << 20);
+    private final Compression deflate = new CountedDeflate();
 
     @AutoClose
     private final ListeningTransport member;
@@ -44,6 +47,7 @@ class UploadServletTest {
 
     UploadServletTest(@TempDir Path folder) throws IOException {
         TransportConfig config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+                .compression(deflate)
                 .streamTimeout(Duration.ofMinutes(1))
                 .snapshotTimeout(Duration.ofMinutes(5))
                 .build();
@@ -95,6 +99,26 @@ class UploadServletTest {
 
         peer.close();
         await().until(() -> budget.bytes() == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"deflate, 0, 204", "deflate, 1, 400", "deflate, 10000000, 400", "gzip, 0, 415"})
+    void shouldKeepToTheLimitAndFreeAllWhenAPartIsCompressed(String encoding, int excess, int status) throws IOException {
+        ByteBuffer output = ByteBuffer.allocate(1 << 20);
+        try (Compression.Compressor compressor = deflate.newCompressor()) {
+            compressor.compress(ByteBuffer.allocate(UploadRequest.MAX_PART_BYTES + excess), output, true);
+        }
+        byte[] body = Arrays.copyOf(output.array(), output.position());
+
+        peer.send(part(body)
+                .with("Content-Encoding", encoding)
+                .with("Content-Length", Integer.toString(body.length))
+                .bytes());
+        peer.send(body);
+
+        assertThat(peer.readResponse().status()).isEqualTo(status);
+        assertThat(budget.bytes()).isZero();
+        assertThat(deflate.nativeBytes()).isZero();
     }
 
     @ParameterizedTest

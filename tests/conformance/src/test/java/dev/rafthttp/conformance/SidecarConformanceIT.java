@@ -22,6 +22,7 @@ class SidecarConformanceIT {
                                 "--peer={peer}={peer-url}",
                                 "--peer={other}={other-url}",
                                 "--peer-dialect=" + dialect,
+                                "--peer-compression=zstd",
                                 "--listen-node={node-url}",
                                 "--snapshot-dir={dir}/snapshots",
                                 "--state-dir={dir}/state"))

@@ -19,6 +19,7 @@ public final class Cases {
                         Uploads.all(),
                         Acknowledgements.all(),
                         Extensions.all(),
+                        BlockStreams.all(),
                         Batches.all(),
                         Echoes.all(),
                         Captures.all(),

@@ -111,14 +111,17 @@ final class Checks {
     static Script ends(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
-                if (!isEndedBy(feed, frames.apply(subject), subject.limit(PROMPTLY))) {
-                    throw new BrokenRuleException(
-                            "the stream stayed open for " + PROMPTLY.toSeconds() + " s, without a message");
-                }
+                expectEnd(subject, feed, frames.apply(subject));
             }
             expectNewStream(subject, kind);
             return "the stream was closed, and the next one worked";
         };
+    }
+
+    static void expectEnd(Subject subject, Feed feed, byte[] bytes) throws IOException, BrokenRuleException {
+        if (!isEndedBy(feed, bytes, subject.limit(PROMPTLY))) {
+            throw new BrokenRuleException("the stream stayed open for " + PROMPTLY.toSeconds() + " s, without a message");
+        }
     }
 
     private static boolean isEndedBy(Feed feed, byte[] bytes, Duration limit) throws IOException {

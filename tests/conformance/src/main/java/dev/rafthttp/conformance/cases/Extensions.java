@@ -1,5 +1,6 @@
 package dev.rafthttp.conformance.cases;
 
+import java.time.Duration;
 import dev.rafthttp.conformance.member.PushedFeed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
@@ -13,7 +14,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** How the extensions of a push stream are negotiated, and the extension {@code full-acks}. */
+/** How the extensions of a push stream are negotiated, and the extensions {@code full-acks} and {@code quiet}. */
 final class Extensions {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
     private static final String FULL_ACKS = "full-acks";
@@ -63,6 +64,14 @@ final class Extensions {
                         "20 times a message and a link heartbeat, with `full-acks`",
                         "the answer to each link heartbeat has its number, and as many messages",
                         Extensions::answered,
+                        Need.PUSH),
+                Case.of(
+                        "extension.quiet",
+                        Section.NEGOTIATION,
+                        "An idle msgapp stream with `quiet` is still acknowledged, and stays open.",
+                        "a message and a link heartbeat, then silence, then a message",
+                        "an acknowledgement within 3 s of silence, and Raft gets both",
+                        Extensions::quiet,
                         Need.PUSH));
     }
 
@@ -97,6 +106,29 @@ final class Extensions {
                 throw new BrokenRuleException("an acknowledgement of 1, and then of " + next);
             }
             return "the base was used";
+        }
+    }
+
+    /** Opens a stream with all these extensions, or skips the case. */
+    static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens) throws IOException, NotOfferedException {
+        String offered = tokens.stream().sorted().collect(Collectors.joining(", "));
+        PushedFeed feed = subject.pushedFeed(kind, subject.push(kind).with(Request.EXTENSIONS, offered));
+        if (!inUse(feed.response()).containsAll(tokens)) {
+            feed.close();
+            throw new NotOfferedException(offered);
+        }
+        return feed;
+    }
+
+    private static String quiet(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        try (PushedFeed feed = open(subject, StreamKind.MSGAPP, Set.of("quiet"))) {
+            Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
+            feed.write(StreamKind.MSGAPP.linkHeartbeat());
+            Acknowledgements.expectCount(subject, feed, 1);
+            feed.acknowledged(subject.limit(Duration.ofSeconds(3)));
+            Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
+            return "one came, and the stream went on";
         }
     }
 

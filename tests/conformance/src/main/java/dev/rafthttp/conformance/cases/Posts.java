@@ -1,5 +1,6 @@
 package dev.rafthttp.conformance.cases;
 
+import dev.rafthttp.conformance.wire.Hash;
 import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.cases.Checks.Bytes;
 import dev.rafthttp.conformance.member.Subject;
@@ -50,7 +51,7 @@ final class Posts {
                 Case.of(
                         "post.encoded",
                         Section.CHECKS,
-                        "Bodies are never encoded.",
+                        "A post is never encoded.",
                         "a message with `Content-Encoding: gzip`",
                         "415",
                         Checks.responds(
@@ -133,7 +134,15 @@ final class Posts {
                         "A MsgHeartbeat from 0 to 0 belongs on the message stream and nowhere else.",
                         "a MsgHeartbeat from 0 to 0",
                         "a status from 400 to 499",
-                        Posts::linkHeartbeat));
+                        Posts::linkHeartbeat),
+                Case.of(
+                        "post.digest",
+                        Section.POSTS,
+                        "A post is taken only if it matches its checksum.",
+                        "a MsgHeartbeat with the `Content-Digest` of another one, and then that other one",
+                        "400 `checksum mismatch`; then 204, and Raft gets only the second",
+                        Posts::digest,
+                        Need.PUSH));
     }
 
     static Request request(Subject subject) {
@@ -159,6 +168,24 @@ final class Posts {
         Checks.expect(response, 204, "");
         subject.takenBefore(mark);
         return "204, and Raft got it";
+    }
+
+    private static String digest(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        byte[] other = subject.heartbeat(subject.nextMark()).bytes();
+        long mark = subject.nextMark();
+        byte[] message = subject.heartbeat(mark).bytes();
+        Request request = request(subject).with("Content-Digest", Hash.crc32c(message));
+        Response damaged = subject.ask(request.with(Request.LENGTH, Integer.toString(other.length)), other);
+        if (damaged.status() == 204) {
+            throw new NotOfferedException("checksums of posts");
+        }
+        Checks.expect(damaged, 400, "checksum mismatch");
+        Checks.expect(subject.ask(request.with(Request.LENGTH, Integer.toString(message.length)), message), 204, "");
+        if (!subject.takenBefore(mark).isEmpty()) {
+            throw new BrokenRuleException("Raft got both");
+        }
+        return "Raft got only the second";
     }
 
     private static String takenChunked(Subject subject) throws IOException, BrokenRuleException, InterruptedException {

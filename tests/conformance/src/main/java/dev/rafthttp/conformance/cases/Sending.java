@@ -50,6 +50,15 @@ final class Sending {
                         "three MsgApps from the node: one that follows, one with a context, one of another term",
                         "the peer reads exactly these",
                         Sending::exact,
+                        Need.NODE),
+                Case.of(
+                        "send.blocks",
+                        Section.NEGOTIATION,
+                        "A writer uses the extensions that the reader has picked.",
+                        "the same MsgApps, after the peer has picked the checksums and the `zstd` that are offered",
+                        "the peer reads exactly these, from blocks",
+                        Sending::inBlocks,
+                        Need.PUSH,
                         Need.NODE));
     }
 
@@ -126,6 +135,14 @@ final class Sending {
             }
         }
         return "the peer read exactly these";
+    }
+
+    private static String inBlocks(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        if (!subject.peer().switchToBlocks(subject.limit(PATIENCE))) {
+            throw new NotOfferedException("blocks");
+        }
+        return exact(subject);
     }
 
     private static void send(Subject subject, List<byte[]> messages) throws IOException {

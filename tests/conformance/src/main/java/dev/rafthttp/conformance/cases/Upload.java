@@ -1,5 +1,8 @@
 package dev.rafthttp.conformance.cases;
 
+import dev.rafthttp.conformance.wire.Headers;
+import java.util.Locale;
+import com.github.luben.zstd.Zstd;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Hash;
@@ -8,13 +11,10 @@ import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Random;
-import java.util.zip.CRC32C;
 
 /** The sender of one resumable upload, which it cancels at the end. Not for several threads. */
 final class Upload implements AutoCloseable {
@@ -98,13 +98,25 @@ final class Upload implements AutoCloseable {
 
     /** The headers of the part that begins at an offset. */
     Request part(int offset) {
-        byte[] body = body(offset);
-        CRC32C checksum = new CRC32C();
-        checksum.update(body);
-        byte[] value = ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array();
-        return patch(offset, body.length)
-                .with("Upload-Complete", "?0")
-                .with("Content-Digest", "crc32c=:" + Base64.getEncoder().encodeToString(value) + ":");
+        return part(offset, body(offset));
+    }
+
+    private Request part(int offset, byte[] body) {
+        return patch(offset, body.length).with("Upload-Complete", "?0").with("Content-Digest", Hash.crc32c(body));
+    }
+
+    /** Begins, and returns the largest size of a part. Skips the case if the implementation takes no compressed parts. */
+    int beginWithZstd() throws IOException, BrokenRuleException, NotOfferedException {
+        Headers accepted = begin(offer(), 0).headers();
+        if (!accepted.field("accept-encoding").toLowerCase(Locale.ROOT).contains("zstd")) {
+            throw new NotOfferedException("compressed parts");
+        }
+        return Integer.parseInt(accepted.field("upload-limit").replaceAll(".*max-append-size=(\\d+).*", "$1"));
+    }
+
+    Response sendCompressed(int offset, byte[] bytes) throws IOException {
+        byte[] body = Zstd.compress(bytes, 1);
+        return subject.ask(part(offset, body).with("Content-Encoding", "zstd"), body);
     }
 
     byte[] body(int offset) {

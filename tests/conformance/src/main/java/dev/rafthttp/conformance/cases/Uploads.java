@@ -164,7 +164,25 @@ final class Uploads {
                             Checks.expect(upload.cancel(), 204, "");
                             upload.begin(0);
                             return "204, and offset 0";
-                        }));
+                        }),
+                of(
+                        "zstd",
+                        "Each part is compressed by itself, or not at all. Offsets count the content.",
+                        "a compressed part, a new offer, another compressed part, and a plain one",
+                        TAKEN,
+                        upload -> {
+                            upload.beginWithZstd();
+                            Checks.expect(upload.sendCompressed(0, upload.body(0)), 204, "");
+                            upload.begin(Upload.PART);
+                            Checks.expect(upload.sendCompressed(Upload.PART, upload.body(Upload.PART)), 204, "");
+                            return upload.finishFrom(2 * Upload.PART);
+                        }),
+                of(
+                        "zstd-bomb",
+                        "The limit of a part also holds for what it decompresses to.",
+                        "a part that decompresses to one byte more than `max-append-size`",
+                        "400 `invalid upload`",
+                        upload -> Checks.expect(upload.sendCompressed(0, new byte[upload.beginWithZstd() + 1]), 400, "invalid upload")));
     }
 
     private static Case of(String id, String rule, String sent, String expected, Script script) {

@@ -1,5 +1,12 @@
 package dev.rafthttp.conformance.member;
 
+import dev.rafthttp.conformance.wire.BlockReader;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import java.util.Locale;
+import java.util.List;
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Headers;
@@ -44,6 +51,10 @@ public final class SimulatedMember implements AutoCloseable {
     private final BlockingQueue<PulledFeed> askedForMessages = new LinkedBlockingQueue<>();
     private final Consumer<byte[]> arrivals;
     private final AtomicReference<Optional<String>> nextVersion = new AtomicReference<>(Optional.empty());
+
+    private final ConcurrentLinkedQueue<HttpConnection> pushedMsgApps = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<Boolean> hasBlocks = new CompletableFuture<>();
+    private volatile boolean picksBlocks;
 
     /** Connections that are served, to be closed at the end. */
     private final ConcurrentLinkedQueue<HttpConnection> connections = new ConcurrentLinkedQueue<>();
@@ -174,11 +185,45 @@ public final class SimulatedMember implements AutoCloseable {
 
     /** Reads a stream to its end, and acknowledges each frame, among which are the link heartbeats. */
     private void pushed(HttpConnection connection, StreamKind kind, Headers request) throws IOException {
-        connection.write("HTTP/1.1 100 Continue\r\n\r\n" + accepted(VERSION));
-        FrameReader frames = new FrameReader(connection.body(request), kind, writer, id);
+        if (kind == StreamKind.MSGAPP) {
+            pushedMsgApps.add(connection);
+        }
+        boolean picks = kind == StreamKind.MSGAPP && picksBlocks;
+        List<String> offered = List.of(request.field("x-rafthttp-extensions").toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
+        List<String> picked = Stream.of("crc32c", "crc32c-optional", "zstd").filter(token -> picks && offered.contains(token)).toList();
+        String named = picked.isEmpty() ? "" : "X-Rafthttp-Extensions: " + String.join(", ", picked) + "\r\n";
+        connection.write("HTTP/1.1 100 Continue\r\n\r\n" + accepted(VERSION).replaceFirst("\r\n", "\r\n" + named));
+        Runnable inUse = picks ? () -> hasBlocks.complete(!picked.isEmpty()) : () -> {};
+        if (picked.isEmpty()) {
+            read(connection, connection.body(request), kind, inUse);
+            return;
+        }
+        try (InputStream body = new BlockReader(connection.body(request), picked.get(0).startsWith("crc32c"), picked.contains("zstd"))) {
+            read(connection, body, kind, inUse);
+        }
+    }
+
+    /** Has the msgapp stream dialled again, picks checksums and compression from now on, and returns whether either is offered. */
+    public boolean switchToBlocks(Duration limit) throws IOException, InterruptedException {
+        if (!picksBlocks) {
+            picksBlocks = true;
+            for (HttpConnection connection : List.copyOf(pushedMsgApps)) {
+                connection.close();
+            }
+        }
+        try {
+            return hasBlocks.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("no new msgapp stream has brought a correct block within " + limit, e);
+        }
+    }
+
+    private void read(HttpConnection connection, InputStream body, StreamKind kind, Runnable inUse) throws IOException {
+        FrameReader frames = new FrameReader(body, kind, writer, id);
         long delivered = 0;
         while (true) {
             byte[] message = frames.next();
+            inUse.run();
             arrivals.accept(message);
             delivered += message.length == 0 ? 0 : 1;
             connection.writeChunk(Frames.u64(delivered));

@@ -1,5 +1,7 @@
 package dev.rafthttp.conformance.wire;
 
+import java.util.zip.CRC32C;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
@@ -17,6 +19,13 @@ public final class Hash {
     /** In Base64, as digests in headers are. */
     public static String sha256Base64(byte[] bytes) {
         return Base64.getEncoder().encodeToString(of("SHA-256", bytes));
+    }
+
+    /** The value of {@code Content-Digest}. */
+    public static String crc32c(byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return "crc32c=:" + Base64.getEncoder().encodeToString(ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array()) + ":";
     }
 
     /** The hash from which etcd makes its IDs. */

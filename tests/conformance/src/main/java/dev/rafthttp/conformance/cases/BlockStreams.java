@@ -1,0 +1,144 @@
+package dev.rafthttp.conformance.cases;
+
+import dev.rafthttp.conformance.member.PushedFeed;
+import dev.rafthttp.conformance.member.Subject;
+import dev.rafthttp.conformance.member.Taken;
+import dev.rafthttp.conformance.wire.Blocks;
+import dev.rafthttp.conformance.wire.Frames;
+import dev.rafthttp.conformance.wire.Request;
+import dev.rafthttp.conformance.wire.Response;
+import dev.rafthttp.conformance.wire.StreamKind;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/** The extensions that wrap frames into blocks: checksums and compression. */
+final class BlockStreams {
+    private static final StreamKind MESSAGE = StreamKind.MESSAGE;
+    private static final Set<String> CRC32C = Set.of("crc32c");
+    private static final Set<String> ZSTD = Set.of("zstd");
+    private static final Set<String> BOTH = Set.of("crc32c", "zstd");
+
+    /** Makes blocks of a frame. */
+    private interface Wrapping extends BiFunction<Blocks, byte[], byte[]> {}
+
+    private BlockStreams() {}
+
+    static List<Case> all() {
+        String damaged = "Nothing of a damaged block is delivered.";
+        String wrong = "A block that breaks a rule ends its stream.";
+        return List.of(
+                passes("crc32c", CRC32C, "a block for each message", Blocks::plain),
+                passes("crc32c-optional", Set.of("crc32c-optional"), "a block for each message", Blocks::plain),
+                passes("cut", CRC32C, "frames that are cut into two blocks each", (blocks, frame) -> Frames.join(
+                        blocks.plain(Arrays.copyOf(frame, 5)), blocks.plain(Arrays.copyOfRange(frame, 5, frame.length)))),
+                passes("zstd", ZSTD, "compressed blocks that share a window", (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
+                passes("mixed", BOTH, "blocks of all kinds, with checksums", (blocks, frame) -> Frames.join(
+                        blocks.compressed(Blocks.SMALL, MESSAGE.linkHeartbeat()),
+                        blocks.plain(MESSAGE.linkHeartbeat()),
+                        blocks.compressed(Blocks.LARGE, frame))),
+                ends("damaged", damaged, CRC32C, "a block with a flipped bit in its message", (blocks, frame) ->
+                        flip(blocks.plain(frame), 2 + frame.length)),
+                ends("damaged-length", damaged, CRC32C, "a block with a flipped bit in its length", (blocks, frame) ->
+                        flip(blocks.plain(frame), 0)),
+                ends("missing", "The checksum covers all blocks so far.", CRC32C, "a block whose predecessor is missing", (blocks, frame) -> {
+                    blocks.plain(MESSAGE.linkHeartbeat());
+                    return blocks.plain(frame);
+                }),
+                ends("unknown-kind", wrong, CRC32C, "a block of kind 3", (blocks, frame) -> blocks.block(3, frame)),
+                ends("empty", wrong, CRC32C, "a block of 0 bytes", (blocks, frame) -> blocks.plain(Checks.NOTHING)),
+                ends("too-long", wrong, CRC32C, "the header of a plain block of 131,073 bytes", (blocks, frame) ->
+                        Blocks.header(Blocks.PLAIN, Blocks.MAX_BYTES + 1)),
+                ends("not-negotiated", wrong, CRC32C, "a compressed block without `zstd`", (blocks, frame) ->
+                        blocks.compressed(Blocks.SMALL, frame)),
+                ends("no-zstd", wrong, ZSTD, "a compressed block that is no zstd", (blocks, frame) -> blocks.block(Blocks.SMALL, frame)),
+                ends("bomb", wrong, ZSTD, "a block of kind 1 with more than 16,384 bytes of frames", (blocks, frame) ->
+                        blocks.compressed(Blocks.SMALL, Frames.join(
+                                Collections.nCopies(Blocks.SMALL_BYTES / frame.length + 1, frame).toArray(byte[][]::new)))),
+                Case.of(
+                        "block.batches",
+                        Section.NEGOTIATION,
+                        "The first batch negotiates for the whole stream.",
+                        "a block with a checksum, cut into two batches",
+                        "`crc32c` in the first response, and Raft gets the message",
+                        BlockStreams::batched,
+                        Need.PUSH));
+    }
+
+    private static byte[] flip(byte[] bytes, int index) {
+        bytes[index] ^= 1;
+        return bytes;
+    }
+
+    private static Blocks blocks(Set<String> tokens) {
+        return new Blocks(!tokens.equals(ZSTD));
+    }
+
+    private static Case passes(String id, Set<String> tokens, String sent, Wrapping wrapping) {
+        return Case.of(
+                "block." + id,
+                Section.NEGOTIATION,
+                "The contents of the blocks, joined, are the frames.",
+                sent,
+                "Raft gets three messages, in order",
+                subject -> {
+                    try (PushedFeed feed = Extensions.open(subject, MESSAGE, tokens);
+                            Blocks blocks = blocks(tokens)) {
+                        for (int i = 0; i < 3; i++) {
+                            long mark = subject.nextMark();
+                            feed.write(wrapping.apply(blocks, Checks.marked(subject, MESSAGE, mark)));
+                            expectNext(subject, mark);
+                        }
+                        Acknowledgements.expectCount(subject, feed, 3);
+                        return "Raft got them";
+                    }
+                },
+                Need.PUSH);
+    }
+
+    private static Case ends(String id, String rule, Set<String> tokens, String sent, Wrapping wrapping) {
+        return Case.of(
+                "block." + id,
+                Section.NEGOTIATION,
+                rule,
+                sent,
+                "the stream is closed, and Raft gets nothing",
+                subject -> {
+                    try (PushedFeed feed = Extensions.open(subject, MESSAGE, tokens);
+                            Blocks blocks = blocks(tokens)) {
+                        Checks.expectEnd(subject, feed, wrapping.apply(blocks, Checks.marked(subject, MESSAGE, subject.nextMark())));
+                    }
+                    Checks.expectNewStream(subject, MESSAGE);
+                    return "the stream was closed, and the next one worked";
+                },
+                Need.PUSH);
+    }
+
+    private static String batched(Subject subject) throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+        BatchedStream stream = new BatchedStream(subject, MESSAGE);
+        Response first = stream.ask(stream.first().with(Request.EXTENSIONS, "crc32c"), Checks.NOTHING);
+        Checks.requireOffered(first, "batches");
+        if (Extensions.inUse(first.headers()).isEmpty()) {
+            throw new NotOfferedException("crc32c");
+        }
+        Extensions.expectInUse(first.headers(), CRC32C);
+        long mark = subject.nextMark();
+        try (Blocks blocks = blocks(CRC32C)) {
+            byte[] block = blocks.plain(Checks.marked(subject, MESSAGE, mark));
+            stream.send(Arrays.copyOf(block, 2));
+            stream.send(Arrays.copyOfRange(block, 2, block.length));
+        }
+        expectNext(subject, mark);
+        return "Raft got it";
+    }
+
+    private static void expectNext(Subject subject, long mark) throws IOException, BrokenRuleException, InterruptedException {
+        List<Taken> before = subject.takenBefore(mark);
+        if (!before.isEmpty()) {
+            throw new BrokenRuleException("Raft also got " + before);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package dev.rafthttp.conformance.wire;
+
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/** The frames in a stream of blocks. Throws at a block that breaks a rule, and at the end. Not for several threads. */
+public final class BlockReader extends InputStream {
+    private final DataInputStream in;
+    private final boolean hasChecksums;
+    private final boolean hasZstd;
+    private final CRC32C checksum = new CRC32C();
+    private final ZstdDecompressCtx zstd = new ZstdDecompressCtx().setLongMax(Blocks.WINDOW_LOG);
+    private ByteBuffer frames = ByteBuffer.allocate(0);
+
+    public BlockReader(InputStream in, boolean hasChecksums, boolean hasZstd) {
+        this.in = new DataInputStream(in);
+        this.hasChecksums = hasChecksums;
+        this.hasZstd = hasZstd;
+    }
+
+    @Override
+    public int read() throws IOException {
+        return frames().get() & 0xFF;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+        int count = length == 0 ? 0 : Math.min(length, frames().remaining());
+        frames.get(into, offset, count);
+        return count;
+    }
+
+    private ByteBuffer frames() throws IOException {
+        while (!frames.hasRemaining()) {
+            byte[] header = new byte[3];
+            in.readFully(header);
+            int fields = ByteBuffer.allocate(4).put(1, header).getInt() >>> 4;
+            int kind = fields >>> 18;
+            byte[] payload = new byte[fields % (1 << 18)];
+            require(Arrays.equals(header, Blocks.header(kind, payload.length)), "wrong check bits");
+            require(payload.length > 0 && kind <= (hasZstd ? Blocks.LARGE : Blocks.PLAIN), "a wrong kind or length");
+            in.readFully(payload);
+            checksum.update(header);
+            checksum.update(payload);
+            require(!hasChecksums || in.readInt() == (int) checksum.getValue(), "a wrong checksum");
+            frames = kind == Blocks.PLAIN ? ByteBuffer.wrap(payload) : decompress(ByteBuffer.wrap(payload));
+            require(frames.remaining() <= (kind == Blocks.SMALL ? Blocks.SMALL_BYTES : Blocks.MAX_BYTES), "too many bytes");
+        }
+        return frames;
+    }
+
+    private ByteBuffer decompress(ByteBuffer payload) throws IOException {
+        ByteBuffer output = ByteBuffer.allocate(Blocks.MAX_BYTES + 1);
+        try {
+            while (payload.hasRemaining() && output.hasRemaining()) {
+                zstd.decompressByteBufferStream(output, payload);
+            }
+        } catch (ZstdException e) {
+            throw new IOException("a block is no zstd", e);
+        }
+        return output.flip();
+    }
+
+    private static void require(boolean holds, String otherwise) throws IOException {
+        if (!holds) {
+            throw new IOException("a block has " + otherwise);
+        }
+    }
+
+    /** Frees the decompressor, and leaves the connection open. */
+    @Override
+    public void close() {
+        zstd.close();
+    }
+}
