@@ -120,6 +120,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/rafthttp
+            # With compression, zstd unpacks its native library there.
             - name: sidecar-tmp
               mountPath: /tmp
         # Your own Raft node goes here.

@@ -8,6 +8,7 @@ import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.tap.TapCommand;
 import dev.rafthttp.cli.trace.CheckCommand;
+import dev.rafthttp.cli.trace.EstimateCommand;
 import dev.rafthttp.cli.trace.RecordCommand;
 import dev.rafthttp.cli.trace.ReplayCommand;
 import dev.rafthttp.cli.verify.VerifyNodeCommand;
@@ -80,6 +81,7 @@ public final class Main {
                         new DecodeCommand(errors, System.in, out, err),
                         new RecordCommand(errors, stop),
                         new CheckCommand(errors, out, err),
+                        new EstimateCommand(errors, out, err),
                         new ReplayCommand(errors, out, err, stop),
                         new VerifyNodeCommand(errors, out, stop),
                         new MemberIdCommand(errors, out)));

@@ -4,18 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.zstd.ZstdCompression;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -231,6 +237,121 @@ class DecodeTest {
 
         assertThat(status).isZero();
         assertThat(errLines()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"crc32c, 1000", "zstd, 1000", "'full-acks, crc32c-optional, zstd', 100000"})
+    void shouldPrintTheSameLinesWhenTheFramesAreInBlocks(String extensions, int blockBytes) throws IOException {
+        List<String> expected = linesOf("random");
+        Path file = write("blocks", blocks("random", extensions, blockBytes));
+
+        int status = run("decode", "--stream=msgappv2", "--extensions", extensions, file.toString());
+
+        assertThat(errLines()).isEmpty();
+        assertThat(status).isZero();
+        assertThat(outLines()).hasSize(400).isEqualTo(expected);
+    }
+
+    @Test
+    void shouldFollowTheResponseWhenBothDirectionsOfAConnectionWereCaptured() throws IOException {
+        List<String> expected = linesOf("seed-sequence");
+        List<byte[]> sent = new ArrayList<>(List.of(ascii("GET /raft/probing HTTP/1.1\r\n\r\n"
+                + "POST /raft/stream/echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
+                + "POST /raft/stream/msgappv2 HTTP/1.1\r\n"
+                + "X-Rafthttp-Extensions: crc32c, zstd\r\nTransfer-Encoding: chunked\r\n\r\n")));
+        for (byte[] block : blocks("seed-sequence", "crc32c", 100)) {
+            sent.addAll(List.of(ascii(Integer.toHexString(block.length) + "\r\n"), block, ascii("\r\n")));
+        }
+        String request = write("request", sent).toString();
+        Path response = Files.writeString(
+                folder.resolve("response"),
+                "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"
+                        + "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
+                        + "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n"
+                        + "x-rafthttp-extensions: quiet, crc32c\r\n\r\n");
+
+        assertThat(run("decode", "--stream=msgappv2", "--response=" + response, request)).isZero();
+        assertThat(run("decode", "--stream=msgappv2", request)).isEqualTo(1);
+
+        assertThat(outLines()).isEqualTo(expected);
+        assertThat(errLines()).singleElement().asString().endsWith("give --response or --extensions");
+    }
+
+    @Test
+    void shouldSaySoWhenAConnectionHasNoStream() throws IOException {
+        Path probe = Files.writeString(folder.resolve("probe"), "GET /raft/probing HTTP/1.1\r\n\r\n");
+
+        assertThat(run("decode", "--stream=message", probe.toString())).isEqualTo(1);
+        assertThat(errLines()).singleElement().asString().endsWith("is a stream or a snapshot");
+    }
+
+    @Test
+    void shouldNameTheOffsetOfTheBlockWhenItsChecksumDoesNotMatch() throws IOException {
+        // The first frame is the first block.
+        List<byte[]> blocks = blocks("seed-sequence", "crc32c", 114);
+        blocks.get(1)[20] ^= 1;
+        Path file = write("altered", blocks);
+
+        int status = run("decode", "--stream=msgappv2", "--extensions=crc32c", file.toString());
+
+        assertThat(status).isEqualTo(1);
+        assertThat(outLines()).hasSize(1);
+        assertThat(errLines())
+                .singleElement()
+                .asString()
+                .contains("offset 121: a block of 114 bytes does not match its checksum");
+    }
+
+    @Test
+    void shouldSayWhereItEndedWhenTheCaptureIsCutWithinABlock() throws IOException {
+        List<byte[]> blocks = blocks("seed-sequence", "crc32c", 114);
+        Path file = write("cut", List.of(blocks.get(0), Arrays.copyOf(blocks.get(1), 9)));
+
+        assertThat(run("decode", "--stream=msgappv2", "--extensions=crc32c", file.toString())).isEqualTo(1);
+        assertThat(errLines()).singleElement().asString().endsWith("offset 130: the capture ends within a block");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--stream=message --extensions=gzip, expected some of crc32c",
+        "--stream=trace --extensions=zstd, expected msgappv2 or message",
+        "--stream=message --extensions=zstd --response=r, either this option or --extensions",
+        "--stream=message --response=none, there is no such file"
+    })
+    void shouldSayWhatIsWrongWhenTheExtensionsAre(String options, String said) {
+        assertThat(run(("decode " + options + " file").split(" "))).isEqualTo(2);
+        assertThat(errLines()).singleElement().asString().contains(said);
+    }
+
+    private List<String> linesOf(String name) {
+        run("decode", "--stream=msgappv2", golden(name));
+        List<String> lines = outLines();
+        out.reset();
+        return lines;
+    }
+
+    private static List<byte[]> blocks(String name, String extensions, int blockBytes) throws IOException {
+        byte[] frames = Files.readAllBytes(Path.of(golden(name)));
+        boolean compresses = extensions.contains("zstd");
+        List<byte[]> blocks = new ArrayList<>();
+        try (BlockEncoder encoder = new BlockEncoder(
+                extensions.contains("crc32c"), compresses ? Optional.of(new ZstdCompression()) : Optional.empty())) {
+            for (int at = 0; at < frames.length; at += blockBytes) {
+                ByteBuffer piece = ByteBuffer.wrap(frames, at, Math.min(blockBytes, frames.length - at));
+                blocks.add(ByteString.copyFrom(encoder.encode(piece, compresses)).toByteArray());
+            }
+        }
+        return blocks;
+    }
+
+    private Path write(String name, List<byte[]> pieces) throws IOException {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        pieces.forEach(all::writeBytes);
+        return Files.write(folder.resolve(name), all.toByteArray());
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     private static String golden(String name) {

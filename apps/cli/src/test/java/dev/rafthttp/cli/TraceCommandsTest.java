@@ -2,6 +2,11 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -9,7 +14,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,8 +65,52 @@ class TraceCommandsTest {
         assertThat(out.toString(StandardCharsets.UTF_8)).containsPattern(" 1 +1 → 3 +MsgHeartbeat +term 5 ");
     }
 
+    /** MsgApp that follow each other, each with an entry of 4 KiB. */
+    private static String appends(long to, IntFunction<Random> data) {
+        StringBuilder lines = new StringBuilder();
+        for (int index = 0; index < 50; index++) {
+            byte[] bytes = new byte[4096];
+            data.apply(index).nextBytes(bytes);
+            Message message = Message.newBuilder()
+                    .setType(MessageType.MsgApp)
+                    .setFrom(1)
+                    .setTo(to)
+                    .setIndex(index)
+                    .addEntries(Entry.newBuilder().setIndex(index + 1L).setData(ByteString.copyFrom(bytes)))
+                    .build();
+            lines.append("{\"time\":\"2026-12-24T03:30:00Z\",\"message\":" + MessageJson.print(message) + "}\n");
+        }
+        return lines.toString();
+    }
+
+    @Test
+    void shouldEstimateEachStreamByItselfWhenOneRepeatsItsEntriesAndOneDoesNot() throws IOException {
+        Path trace = Files.writeString(
+                folder.resolve("trace"),
+                appends(2, index -> new Random(0)) + appends(3, Random::new) + LINE.formatted("MsgHeartbeat", 1));
+
+        assertThat(run("estimate", trace.toString())).isZero();
+
+        // A short frame of such an entry has 25 + 4,101 bytes.
+        assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
+                .containsPattern("1 → 2 msgapp 50 206,300 [\\d,]+ 9\\d %")
+                .containsPattern("1 → 3 msgapp 50 206,300 [\\d,]+ 0 %")
+                .containsPattern("1 → 3 message 1 16 ")
+                .containsPattern("all 101 412,616 [\\d,]+ 4\\d %");
+        assertThat(err.size()).isZero();
+    }
+
+    @Test
+    void shouldSayWhatAnEstimateLacksWhenTheTraceHasNoEntryData() throws IOException {
+        Path snapshot = Files.writeString(folder.resolve("two"), LINE.formatted("MsgSnap", 1));
+
+        assertThat(run("estimate", trace("one", 1), snapshot.toString())).isZero();
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("has no entry data", "1 MsgSnap are left out");
+    }
+
     @Test
     void shouldSayWhatIsWrongWhenThereIsNoFile() {
+        assertThat(run("estimate")).isEqualTo(2);
         assertThat(run("check")).isEqualTo(2);
         assertThat(run("record")).isEqualTo(2);
         assertThat(run("replay")).isEqualTo(2);
@@ -67,6 +118,7 @@ class TraceCommandsTest {
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .contains(
                         "check: FILE is missing",
+                        "estimate: FILE is missing",
                         "record: FILE is missing",
                         "replay: FILE is missing",
                         "replay: --to is missing",

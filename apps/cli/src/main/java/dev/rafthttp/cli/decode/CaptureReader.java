@@ -18,6 +18,10 @@ final class CaptureReader implements FrameDecoder.FrameSink {
 
     private final InputStream in;
     private final FrameDecoder decoder;
+
+    /** Takes the bytes of the body: {@link #decoder}, or a decoder of blocks around it. */
+    private final FrameDecoder outer;
+
     private final Printer printer;
 
     /** The offset of the next frame to be printed. */
@@ -47,7 +51,12 @@ final class CaptureReader implements FrameDecoder.FrameSink {
     }
 
     CaptureReader(InputStream in, FrameDecoder decoder, Printer printer) {
+        this(in, decoder, decoder, printer);
+    }
+
+    CaptureReader(InputStream in, FrameDecoder outer, FrameDecoder decoder, Printer printer) {
         this.in = in;
+        this.outer = outer;
         this.decoder = decoder;
         this.printer = printer;
     }
@@ -61,7 +70,10 @@ final class CaptureReader implements FrameDecoder.FrameSink {
     void readFrames() throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-            decoder.decode(ByteBuffer.wrap(buffer, 0, read), this);
+            ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read);
+            do {
+                outer.decode(piece, this);
+            } while (outer.hasYielded());
             if (!printer.isRead()) {
                 return;
             }
@@ -99,6 +111,9 @@ final class CaptureReader implements FrameDecoder.FrameSink {
         if (!decoder.isAtFrameBoundary()) {
             throw new CorruptFrameException(
                     decoder.offset(), "the capture ends within the frame that begins at offset " + frameStart);
+        }
+        if (!outer.isAtFrameBoundary()) {
+            throw new CorruptFrameException(outer.offset(), "the capture ends within a block");
         }
     }
 

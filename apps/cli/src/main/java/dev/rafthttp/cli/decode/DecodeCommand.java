@@ -8,20 +8,26 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.trace.TraceReader;
+import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -44,6 +50,12 @@ public final class DecodeCommand implements Callable<Integer> {
     private static final String TRACE = "trace";
     private static final String LOCAL = "--local";
     private static final String REMOTE = "--remote";
+    private static final String EXTENSIONS = "--extensions";
+    private static final String RESPONSE = "--response";
+    private static final String ZSTD = "zstd";
+    private static final List<String> CHECKSUMS = List.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL);
+    private static final List<String> TOKENS =
+            List.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL, ZSTD, Protocol.FULL_ACKS, Protocol.QUIET, "none");
     private static final String STANDARD_INPUT = "-";
 
     private final ValidationErrors errors;
@@ -74,13 +86,26 @@ public final class DecodeCommand implements Callable<Integer> {
             description = "with msgappv2, the member that wrote it (default: not told)")
     private @Nullable String remote;
 
+    @Option(
+            names = EXTENSIONS,
+            paramLabel = "LIST",
+            description = "with msgappv2 or message, the X-Rafthttp-Extensions of the response, as in crc32c,zstd"
+                    + " (default none)")
+    private @Nullable String extensions;
+
+    @Option(
+            names = RESPONSE,
+            paramLabel = "FILE",
+            description = "instead of --extensions: the captured response, with its HTTP headers")
+    private @Nullable String response;
+
     @Option(names = "--json", description = "print one JSON object per line, with the whole message")
     private boolean json;
 
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "the body without its HTTP headers; - is standard input")
+            description = "the body, or one direction of an HTTP connection; - is standard input")
     private @Nullable String capture;
 
     /** @param errors the errors found so far */
@@ -95,22 +120,30 @@ public final class DecodeCommand implements Callable<Integer> {
     public Integer call() {
         log.check(errors);
         FrameDecoder decoder = decoder();
+        List<String> given = givenExtensions();
         if (capture == null) {
             errors.missing("FILE", "a captured body, or - for standard input");
         }
         errors.throwIfAny();
         PrintWriter text = new PrintWriter(out, false, StandardCharsets.UTF_8);
-        try (InputStream body = open(String.valueOf(capture))) {
+        try (InputStream file = open(String.valueOf(capture))) {
             CaptureReader.Printer printer = json ? new JsonPrinter(text) : new LinePrinter(text);
             if (TRACE.equals(stream)) {
-                TraceReader.read(body, new TracePrinter(printer, err));
+                TraceReader.read(file, new TracePrinter(printer, err));
                 return 0;
             }
-            CaptureReader reader = new CaptureReader(body, decoder, printer);
+            HttpCapture body = new HttpCapture(file);
+            body.skipToFrames();
             if (SNAPSHOT.equals(stream)) {
-                reader.readSnapshot();
-            } else {
-                reader.readFrames();
+                new CaptureReader(body, decoder, printer).readSnapshot();
+                return 0;
+            }
+            if (extensions == null && response == null && hasBlocks(body.extensions())) {
+                throw new IOException("its request offers checksums or compression, and only the response says which"
+                        + " are in use: give " + RESPONSE + " or " + EXTENSIONS);
+            }
+            try (FrameDecoder outer = hasBlocks(given) ? blocks(decoder, given) : decoder) {
+                new CaptureReader(body, outer, decoder, printer).readFrames();
             }
             return 0;
         } catch (IOException | CorruptFrameException | FrameTooLargeException e) {
@@ -120,6 +153,55 @@ public final class DecodeCommand implements Callable<Integer> {
         } finally {
             text.flush();
         }
+    }
+
+    private List<String> givenExtensions() {
+        if (extensions == null && response == null) {
+            return List.of();
+        }
+        if (SNAPSHOT.equals(stream) || TRACE.equals(stream)) {
+            errors.add(STREAM, String.valueOf(stream), "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
+        }
+        if (extensions == null) {
+            return pickedBy(String.valueOf(response));
+        }
+        if (response != null) {
+            errors.add(RESPONSE, response, "either this option or " + EXTENSIONS);
+        }
+        List<String> tokens = HttpCapture.tokens(extensions);
+        if (!TOKENS.containsAll(tokens)) {
+            errors.add(EXTENSIONS, extensions, "some of " + String.join(", ", TOKENS));
+        }
+        return tokens;
+    }
+
+    private List<String> pickedBy(String name) {
+        String expected = "a file that begins with the headers of an HTTP response";
+        try (InputStream file = Files.newInputStream(Path.of(name))) {
+            HttpCapture http = new HttpCapture(file);
+            if (http.isResponse()) {
+                return http.pickedExtensions();
+            }
+            errors.add(RESPONSE, name, expected);
+        } catch (IOException | InvalidPathException e) {
+            errors.add(RESPONSE, name, expected + ", but it " + reason(e));
+        }
+        return List.of();
+    }
+
+    private static boolean hasBlocks(List<String> tokens) {
+        return tokens.contains(ZSTD) || CHECKSUMS.stream().anyMatch(tokens::contains);
+    }
+
+    private static FrameDecoder blocks(FrameDecoder frames, List<String> tokens) throws IOException {
+        Optional<Compression> compression;
+        try {
+            compression = tokens.contains(ZSTD) ? Optional.of(new ZstdCompression()) : Optional.empty();
+        } catch (IllegalStateException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return new BlockDecoder(
+                frames, CHECKSUMS.stream().anyMatch(tokens::contains), compression, MemoryBudget.unlimited(), () -> {});
     }
 
     private static String reason(Exception e) {

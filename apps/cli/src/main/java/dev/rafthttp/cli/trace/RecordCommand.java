@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         name = "record",
         description =
                 "Keeps the messages that pass through a running sidecar or relay in a compressed file, for decode,"
-                        + " check and replay. When the file has half of its size, it becomes FILE.1, and a new one begins.",
+                        + " check, estimate and replay. When the file has half of its size, it becomes FILE.1, and a new one begins.",
         exitCodeList = {
             Commands.EXIT_0,
             "1:the sidecar or relay cannot be reached, refuses the request, or has ended; or the file cannot be written",
