@@ -42,6 +42,9 @@ final class HttpProxy implements AutoCloseable {
 
     volatile Chunked chunked;
 
+    /** Whether probes get a response that names no cluster, as through a relay from etcd. */
+    volatile boolean answersProbes;
+
     /** A chunked request is cut when a chunk comes at this age. */
     volatile Duration maxAge = Duration.ofDays(1);
 
@@ -106,6 +109,8 @@ final class HttpProxy implements AutoCloseable {
             byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
             if (body.length > maxBodyBytes) {
                 write(client, "HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\n\r\n");
+            } else if (answersProbes && head.startsWith("GET /raft/probing ")) {
+                write(client, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
             } else {
                 filter.pass(head, body);
                 write(server, head);

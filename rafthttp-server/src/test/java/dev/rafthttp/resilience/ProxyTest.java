@@ -13,6 +13,16 @@ class ProxyTest extends ProxyFixture {
     }
 
     @Test
+    void shouldTryTheEchoWhenTheResponsesToProbesNameNoCluster() {
+        proxy.answersProbes = true;
+
+        connect(HttpProxy.Chunked.REFUSED);
+
+        await().atMost(LIMIT)
+                .untilAsserted(() -> assertThat(warnings()).anyMatch(line -> line.contains("go in batches")));
+    }
+
+    @Test
     void shouldDeliverAllInOrderAndWarnOnceWhenOnlyFinitePostsPass() {
         connect(HttpProxy.Chunked.REFUSED);
 

@@ -5,27 +5,21 @@ import static dev.rafthttp.SnapshotStatus.FINISH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Objects;
-import java.util.HexFormat;
-import java.util.HashSet;
-import java.util.Set;
-import dev.rafthttp.spi.Compression;
-import dev.rafthttp.fixture.CountedDeflate;
-import dev.rafthttp.PeerStatus.Encoding;
-import dev.rafthttp.Lane;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.PeerListener;
@@ -37,8 +31,12 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -49,6 +47,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Resumable snapshots between two transports, through a proxy that interrupts them at a known byte. */
 class SnapshotUploadIT {
@@ -253,7 +253,8 @@ class SnapshotUploadIT {
     }
 
     private static Encoding encoding(JettyRaftTransport member) {
-        return Objects.requireNonNull(member.status().peers().get(0).lanes().get(Lane.PIPELINE)).encoding();
+        return Objects.requireNonNull(member.status().peers().get(0).lanes().get(Lane.PIPELINE))
+                .encoding();
     }
 
     @Test

@@ -39,7 +39,8 @@ class CompressedUploadsIT {
             .setType(MessageType.MsgSnap)
             .setFrom(1)
             .setTo(2)
-            .setSnapshot(Snapshot.newBuilder().setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(7)))
+            .setSnapshot(Snapshot.newBuilder()
+                    .setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(7)))
             .build();
     private static final long CONTENT_BYTES = BYTES + MESSAGE.getSerializedSize() + Long.BYTES;
 
@@ -50,7 +51,9 @@ class CompressedUploadsIT {
 
     CompressedUploadsIT(@TempDir Path folder) throws IOException {
         store = new FileSnapshotStore(folder);
-        text = HexFormat.of().formatHex(new GeneratedData(1, BYTES / 2).readAllBytes()).getBytes(StandardCharsets.US_ASCII);
+        text = HexFormat.of()
+                .formatHex(new GeneratedData(1, BYTES / 2).readAllBytes())
+                .getBytes(StandardCharsets.US_ASCII);
     }
 
     @AfterEach
@@ -101,12 +104,14 @@ class CompressedUploadsIT {
 
             @Override
             public int read(byte[] into, int offset, int length) throws IOException {
-                await().atMost(PATIENCE).until(() -> members.get(1).transport.status().peers().get(0).snapshots().stream()
-                        .anyMatch(progress -> progress.bytes() >= BYTES / 3));
+                await().atMost(PATIENCE)
+                        .until(() -> members.get(1).transport.status().peers().get(0).snapshots().stream()
+                                .anyMatch(progress -> progress.bytes() >= BYTES / 3));
                 throw new IOException("the disk has failed");
             }
         };
-        assertThat(send(new SequenceInputStream(new ByteArrayInputStream(text, 0, BYTES / 2), failing))).failsWithin(PATIENCE);
+        assertThat(send(new SequenceInputStream(new ByteArrayInputStream(text, 0, BYTES / 2), failing)))
+                .failsWithin(PATIENCE);
         long first = encoding().bytesBefore();
 
         assertThat(deliver(text).bytesBefore() - first).isPositive().isLessThanOrEqualTo(CONTENT_BYTES - BYTES / 3);
@@ -119,7 +124,9 @@ class CompressedUploadsIT {
                 transport -> {}));
         members.add(new Member(
                 2,
-                builder -> (receiverCompresses ? builder.compression(zstd) : builder).snapshotTimeout(PATIENCE).snapshots(store),
+                builder -> (receiverCompresses ? builder.compression(zstd) : builder)
+                        .snapshotTimeout(PATIENCE)
+                        .snapshots(store),
                 transport -> {}));
         members.get(0).connect(members.get(1));
     }

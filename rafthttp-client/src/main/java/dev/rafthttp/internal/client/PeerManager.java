@@ -33,7 +33,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -231,7 +230,7 @@ public class PeerManager implements RaftTransport {
     public CompletionStage<Void> sendSnapshot(Message message, Path data) {
         checkSnapshot(message, 0);
         try {
-            return sendSnapshot(message, FileChannel.open(data));
+            return sendSnapshot(message, SeekableData.open(data));
         } catch (IOException e) {
             return CompletableFuture.failedStage(unreadable(message, e));
         }

@@ -286,14 +286,18 @@ class PushStreamTest {
             }
         });
         load.start();
-        for (int cut = 0; cut < 40; cut++) {
-            ScriptedStream stream = peer.awaitStream(Lane.MSGAPP);
-            int messages = random.nextInt(100);
-            await("seed " + seed).until(() -> stream.messages().size() >= messages);
-            peer.cut();
+        try {
+            for (int cut = 0; cut < 40; cut++) {
+                ScriptedStream stream = peer.awaitStream(Lane.MSGAPP);
+                int messages = random.nextInt(100);
+                // The last cut may have met this stream already.
+                await("seed " + seed).until(() -> stream.messages().size() >= messages || stream.isOver());
+                peer.cut();
+            }
+        } finally {
+            enough.set(true);
+            load.join();
         }
-        enough.set(true);
-        load.join();
 
         await("seed " + seed).untilAsserted(() -> {
             long accounted = 0;

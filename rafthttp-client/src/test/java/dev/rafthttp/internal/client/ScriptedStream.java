@@ -35,6 +35,7 @@ final class ScriptedStream {
     private final List<Message> messages = new CopyOnWriteArrayList<>();
     private final AtomicInteger linkHeartbeats = new AtomicInteger();
     private volatile boolean silent;
+    private volatile boolean over;
 
     // Guarded by this.
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -54,6 +55,18 @@ final class ScriptedStream {
 
     /** Accepts, and reads to the end. */
     void serve() throws IOException {
+        try {
+            read();
+        } finally {
+            over = true;
+        }
+    }
+
+    boolean isOver() {
+        return over;
+    }
+
+    private void read() throws IOException {
         synchronized (this) {
             out.write(RequestHead.ascii(CONTINUE + (hasFullAcks ? ACCEPTED_WITH_FULL_ACKS : ACCEPTED)));
         }

@@ -141,8 +141,8 @@ public final class BlockDecoder implements FrameDecoder {
 
     private boolean fill(ByteBuffer target, ByteBuffer in) {
         int count = Math.min(target.remaining(), in.remaining());
-        in.get(target.array(), target.position(), count);
-        target.position(target.position() + count);
+        target.put(target.position(), in, in.position(), count).position(target.position() + count);
+        in.position(in.position() + count);
         offset += count;
         return !target.hasRemaining();
     }
@@ -170,8 +170,8 @@ public final class BlockDecoder implements FrameDecoder {
         payload.flip();
         if (checksum != null) {
             int length = payload.limit() - BlockHeader.CHECKSUM_BYTES;
-            checksum.update(header.array());
-            checksum.update(payload.array(), 0, length);
+            checksum.update(header.flip());
+            checksum.update(payload.slice(0, length));
             if (payload.getInt(length) != (int) checksum.getValue()) {
                 throw damaged("a block of " + length + " bytes does not match its checksum");
             }

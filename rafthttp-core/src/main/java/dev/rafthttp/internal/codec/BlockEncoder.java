@@ -50,7 +50,7 @@ public final class BlockEncoder implements AutoCloseable {
         BlockHeader.put(block, kind, block.position() - BlockHeader.BYTES);
         if (checksum != null) {
             // WIRE: it is never reset, so that a block which is missing or repeated is noticed too.
-            checksum.update(block.array(), 0, block.position());
+            checksum.update(block.slice(0, block.position()));
             block.putInt((int) checksum.getValue());
         }
         return block.flip();

@@ -8,7 +8,6 @@ import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,7 +31,12 @@ final class PartCompressor implements AutoCloseable {
             ByteBuffer output = compress(pieces);
             policy.compressed(bytes, output.remaining(), start, clock.nanoTime());
             if (output.remaining() < bytes) {
-                return Part.of(id, offset, List.of(ByteBuffer.wrap(Arrays.copyOf(output.array(), output.limit()))))
+                return Part.of(
+                                id,
+                                offset,
+                                List.of(ByteBuffer.allocate(output.remaining())
+                                        .put(output)
+                                        .flip()))
                         .compressed();
             }
         }

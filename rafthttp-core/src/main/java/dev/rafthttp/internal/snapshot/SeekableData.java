@@ -3,7 +3,9 @@ package dev.rafthttp.internal.snapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Path;
 
 /** Snapshot data that can be read again from its beginning. One thread at a time reads. */
 public final class SeekableData extends InputStream implements Rewindable {
@@ -13,6 +15,11 @@ public final class SeekableData extends InputStream implements Rewindable {
     /** @param channel is read from position 0, and closed with this stream */
     public SeekableData(SeekableByteChannel channel) {
         this.channel = channel;
+    }
+
+    /** Opens a file for reading, on the caller's thread. */
+    public static SeekableByteChannel open(Path file) throws IOException {
+        return FileChannel.open(file);
     }
 
     @Override

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.simulation;
 
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.simulation;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
@@ -20,6 +19,7 @@ import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.Reopening;
@@ -355,8 +355,7 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver =
-                    sender.accept(type, connection, far.owner.config.streamTimeout(), dial, agreed);
+            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.streamTimeout(), dial, agreed);
             AckWriter acks = receiver.acknowledgeTo(far::write, agreed.hasFullAcks(), far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {

@@ -1,20 +1,20 @@
 package dev.rafthttp.internal.simulation;
 
-import dev.rafthttp.fixture.CountedDeflate;
-import dev.rafthttp.spi.Compression;
-import dev.rafthttp.Checksums;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -476,7 +476,9 @@ final class Simulation {
         allProcesses.forEach(member ->
                 world.require(member.received.bytes() == 0, () -> "memory is not released: " + member.received));
         world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets are left");
-        world.require(compression.nativeBytes() == 0, () -> compression.nativeBytes() + " compressors or decompressors are left");
+        world.require(
+                compression.nativeBytes() == 0,
+                () -> compression.nativeBytes() + " compressors or decompressors are left");
         world.require(!world.hasSteps(), () -> "a timer is left");
         if (hasSnapshots) {
             snapshots.checkClosed();

@@ -178,7 +178,8 @@ final class Socket implements StreamSink, InboundStream {
                 segment.event.run();
             } catch (RaftTransportException e) {
                 world.require(
-                        !(e instanceof CorruptFrameException) || (other.hasFlipped && e.toString().contains("altered on its way")),
+                        !(e instanceof CorruptFrameException)
+                                || (other.hasFlipped && e.toString().contains("altered on its way")),
                         () -> "a stream was corrupt: " + e);
                 close(e);
             }

@@ -3,19 +3,19 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.internal.snapshot.UploadHeaders;
-import java.util.List;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -74,7 +74,10 @@ class ChecksumTest {
 
         PeerStatus peer = member.all().get(0).status();
         assertThat(member.processed).containsExactly(frames.message(1), frames.message(1));
-        assertThat(Objects.requireNonNull(peer.lanes().get(Lane.PIPELINE)).encoding().checksumMismatches()).isEqualTo(2);
+        assertThat(Objects.requireNonNull(peer.lanes().get(Lane.PIPELINE))
+                        .encoding()
+                        .checksumMismatches())
+                .isEqualTo(2);
         await().untilAsserted(() -> assertThat(log.warnings())
                 .anyMatch(line -> line.contains("member \"" + peer.id()) && line.contains("altered on their way")));
     }

@@ -3,9 +3,8 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.spi.Compression;
-import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -14,6 +13,7 @@ import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.GeneratedData;
 import java.io.IOException;
@@ -103,7 +103,8 @@ class UploadServletTest {
 
     @ParameterizedTest
     @CsvSource({"deflate, 0, 204", "deflate, 1, 400", "deflate, 10000000, 400", "gzip, 0, 415"})
-    void shouldKeepToTheLimitAndFreeAllWhenAPartIsCompressed(String encoding, int excess, int status) throws IOException {
+    void shouldKeepToTheLimitAndFreeAllWhenAPartIsCompressed(String encoding, int excess, int status)
+            throws IOException {
         ByteBuffer output = ByteBuffer.allocate(1 << 20);
         try (Compression.Compressor compressor = deflate.newCompressor()) {
             compressor.compress(ByteBuffer.allocate(UploadRequest.MAX_PART_BYTES + excess), output, true);

@@ -41,8 +41,13 @@ import picocli.CommandLine.Spec;
         description = "the transport beside its peers in turn; a Markdown table of medians, ratios and targets",
         mixinStandardHelpOptions = true)
 final class Compare implements Callable<Integer> {
-    private static final List<String> PEERS =
-            List.of(GoPeer.NEWEST.toString(), GoPeer.V3_4.toString(), Carrier.GRPC.toString(), Carrier.TCP.toString(), Variant.NO_CHECKSUMS.toString(), Variant.NO_COMPRESSION.toString());
+    private static final List<String> PEERS = List.of(
+            GoPeer.NEWEST.toString(),
+            GoPeer.V3_4.toString(),
+            Carrier.GRPC.toString(),
+            Carrier.TCP.toString(),
+            Variant.NO_CHECKSUMS.toString(),
+            Variant.NO_COMPRESSION.toString());
 
     @Spec
     private CommandSpec spec;

@@ -31,7 +31,7 @@ class PublicApiTest {
                     + "|synchronized ");
 
     @ParameterizedTest
-    @EnumSource(names = {"CORE", "SERVER", "METRICS", "MICRORAFT", "SAFETY", "SIDECAR_CLIENT", "JUNIT"})
+    @EnumSource(names = {"CORE", "SERVER", "METRICS", "ZSTD", "MICRORAFT", "SAFETY", "SIDECAR_CLIENT", "JUNIT"})
     void shouldMatchItsSnapshot(ShippedModule module) throws IOException {
         String api = javap(ShippedModule.CLASSES.that(ShippedModule.in(Set.of(module))).stream()
                 .filter(type -> isApi(type) && module.exports(type.getPackageName()))

@@ -80,7 +80,8 @@ public final class RafthttpLink implements Link {
                 == LANES;
     }
 
-    private static JettyRaftTransport open(MemberId id, boolean isCrowded, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+    private static JettyRaftTransport open(
+            MemberId id, boolean isCrowded, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, CLUSTER);
         settings.accept(builder);
         if (isCrowded) {

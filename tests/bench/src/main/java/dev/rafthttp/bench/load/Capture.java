@@ -31,8 +31,9 @@ public final class Capture {
      * @throws IOException if it cannot be read, or has no message
      */
     public Capture(@Nullable Path file) throws IOException {
-        try (InputStream in =
-                        file == null ? new ZstdInputStream(KubernetesCorpus.openCompressed()) : Files.newInputStream(file);
+        try (InputStream in = file == null
+                        ? new ZstdInputStream(KubernetesCorpus.openCompressed())
+                        : Files.newInputStream(file);
                 FrameDecoder decoder = new MsgAppV2Decoder(0, 0, FrameLimits.DEFAULT, MemoryBudget.unlimited())) {
             decoder.decode(ByteBuffer.wrap(in.readAllBytes()), new Readdressing());
         }

@@ -33,31 +33,76 @@ final class BlockStreams {
         return List.of(
                 passes("crc32c", CRC32C, "a block for each message", Blocks::plain),
                 passes("crc32c-optional", Set.of("crc32c-optional"), "a block for each message", Blocks::plain),
-                passes("cut", CRC32C, "frames that are cut into two blocks each", (blocks, frame) -> Frames.join(
-                        blocks.plain(Arrays.copyOf(frame, 5)), blocks.plain(Arrays.copyOfRange(frame, 5, frame.length)))),
-                passes("zstd", ZSTD, "compressed blocks that share a window", (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
-                passes("mixed", BOTH, "blocks of all kinds, with checksums", (blocks, frame) -> Frames.join(
-                        blocks.compressed(Blocks.SMALL, MESSAGE.linkHeartbeat()),
-                        blocks.plain(MESSAGE.linkHeartbeat()),
-                        blocks.compressed(Blocks.LARGE, frame))),
-                ends("damaged", damaged, CRC32C, "a block with a flipped bit in its message", (blocks, frame) ->
-                        flip(blocks.plain(frame), 2 + frame.length)),
-                ends("damaged-length", damaged, CRC32C, "a block with a flipped bit in its length", (blocks, frame) ->
-                        flip(blocks.plain(frame), 0)),
-                ends("missing", "The checksum covers all blocks so far.", CRC32C, "a block whose predecessor is missing", (blocks, frame) -> {
-                    blocks.plain(MESSAGE.linkHeartbeat());
-                    return blocks.plain(frame);
-                }),
+                passes(
+                        "cut",
+                        CRC32C,
+                        "frames that are cut into two blocks each",
+                        (blocks, frame) -> Frames.join(
+                                blocks.plain(Arrays.copyOf(frame, 5)),
+                                blocks.plain(Arrays.copyOfRange(frame, 5, frame.length)))),
+                passes(
+                        "zstd",
+                        ZSTD,
+                        "compressed blocks that share a window",
+                        (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
+                passes(
+                        "mixed",
+                        BOTH,
+                        "blocks of all kinds, with checksums",
+                        (blocks, frame) -> Frames.join(
+                                blocks.compressed(Blocks.SMALL, MESSAGE.linkHeartbeat()),
+                                blocks.plain(MESSAGE.linkHeartbeat()),
+                                blocks.compressed(Blocks.LARGE, frame))),
+                ends(
+                        "damaged",
+                        damaged,
+                        CRC32C,
+                        "a block with a flipped bit in its message",
+                        (blocks, frame) -> flip(blocks.plain(frame), 2 + frame.length)),
+                ends(
+                        "damaged-length",
+                        damaged,
+                        CRC32C,
+                        "a block with a flipped bit in its length",
+                        (blocks, frame) -> flip(blocks.plain(frame), 0)),
+                ends(
+                        "missing",
+                        "The checksum covers all blocks so far.",
+                        CRC32C,
+                        "a block whose predecessor is missing",
+                        (blocks, frame) -> {
+                            blocks.plain(MESSAGE.linkHeartbeat());
+                            return blocks.plain(frame);
+                        }),
                 ends("unknown-kind", wrong, CRC32C, "a block of kind 3", (blocks, frame) -> blocks.block(3, frame)),
                 ends("empty", wrong, CRC32C, "a block of 0 bytes", (blocks, frame) -> blocks.plain(Checks.NOTHING)),
-                ends("too-long", wrong, CRC32C, "the header of a plain block of 131,073 bytes", (blocks, frame) ->
-                        Blocks.header(Blocks.PLAIN, Blocks.MAX_BYTES + 1)),
-                ends("not-negotiated", wrong, CRC32C, "a compressed block without `zstd`", (blocks, frame) ->
-                        blocks.compressed(Blocks.SMALL, frame)),
-                ends("no-zstd", wrong, ZSTD, "a compressed block that is no zstd", (blocks, frame) -> blocks.block(Blocks.SMALL, frame)),
-                ends("bomb", wrong, ZSTD, "a block of kind 1 with more than 16,384 bytes of frames", (blocks, frame) ->
-                        blocks.compressed(Blocks.SMALL, Frames.join(
-                                Collections.nCopies(Blocks.SMALL_BYTES / frame.length + 1, frame).toArray(byte[][]::new)))),
+                ends(
+                        "too-long",
+                        wrong,
+                        CRC32C,
+                        "the header of a plain block of 131,073 bytes",
+                        (blocks, frame) -> Blocks.header(Blocks.PLAIN, Blocks.MAX_BYTES + 1)),
+                ends(
+                        "not-negotiated",
+                        wrong,
+                        CRC32C,
+                        "a compressed block without `zstd`",
+                        (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
+                ends(
+                        "no-zstd",
+                        wrong,
+                        ZSTD,
+                        "a compressed block that is no zstd",
+                        (blocks, frame) -> blocks.block(Blocks.SMALL, frame)),
+                ends(
+                        "bomb",
+                        wrong,
+                        ZSTD,
+                        "a block of kind 1 with more than 16,384 bytes of frames",
+                        (blocks, frame) -> blocks.compressed(
+                                Blocks.SMALL,
+                                Frames.join(Collections.nCopies(Blocks.SMALL_BYTES / frame.length + 1, frame)
+                                        .toArray(byte[][]::new)))),
                 Case.of(
                         "block.batches",
                         Section.NEGOTIATION,
@@ -109,7 +154,10 @@ final class BlockStreams {
                 subject -> {
                     try (PushedFeed feed = Extensions.open(subject, MESSAGE, tokens);
                             Blocks blocks = blocks(tokens)) {
-                        Checks.expectEnd(subject, feed, wrapping.apply(blocks, Checks.marked(subject, MESSAGE, subject.nextMark())));
+                        Checks.expectEnd(
+                                subject,
+                                feed,
+                                wrapping.apply(blocks, Checks.marked(subject, MESSAGE, subject.nextMark())));
                     }
                     Checks.expectNewStream(subject, MESSAGE);
                     return "the stream was closed, and the next one worked";
@@ -117,7 +165,8 @@ final class BlockStreams {
                 Need.PUSH);
     }
 
-    private static String batched(Subject subject) throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static String batched(Subject subject)
+            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
         Response first = stream.ask(stream.first().with(Request.EXTENSIONS, "crc32c"), Checks.NOTHING);
         Checks.requireOffered(first, "batches");
@@ -135,7 +184,8 @@ final class BlockStreams {
         return "Raft got it";
     }
 
-    private static void expectNext(Subject subject, long mark) throws IOException, BrokenRuleException, InterruptedException {
+    private static void expectNext(Subject subject, long mark)
+            throws IOException, BrokenRuleException, InterruptedException {
         List<Taken> before = subject.takenBefore(mark);
         if (!before.isEmpty()) {
             throw new BrokenRuleException("Raft also got " + before);

@@ -120,7 +120,8 @@ final class Checks {
 
     static void expectEnd(Subject subject, Feed feed, byte[] bytes) throws IOException, BrokenRuleException {
         if (!isEndedBy(feed, bytes, subject.limit(PROMPTLY))) {
-            throw new BrokenRuleException("the stream stayed open for " + PROMPTLY.toSeconds() + " s, without a message");
+            throw new BrokenRuleException(
+                    "the stream stayed open for " + PROMPTLY.toSeconds() + " s, without a message");
         }
     }
 

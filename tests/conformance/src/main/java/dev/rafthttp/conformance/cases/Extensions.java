@@ -1,6 +1,5 @@
 package dev.rafthttp.conformance.cases;
 
-import java.time.Duration;
 import dev.rafthttp.conformance.member.PushedFeed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
@@ -8,6 +7,7 @@ import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -110,7 +110,8 @@ final class Extensions {
     }
 
     /** Opens a stream with all these extensions, or skips the case. */
-    static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens) throws IOException, NotOfferedException {
+    static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens)
+            throws IOException, NotOfferedException {
         String offered = tokens.stream().sorted().collect(Collectors.joining(", "));
         PushedFeed feed = subject.pushedFeed(kind, subject.push(kind).with(Request.EXTENSIONS, offered));
         if (!inUse(feed.response()).containsAll(tokens)) {

@@ -1,9 +1,9 @@
 package dev.rafthttp.conformance.cases;
 
-import dev.rafthttp.conformance.wire.Hash;
 import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.cases.Checks.Bytes;
 import dev.rafthttp.conformance.member.Subject;
+import dev.rafthttp.conformance.wire.Hash;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;

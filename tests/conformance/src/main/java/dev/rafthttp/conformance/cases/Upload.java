@@ -1,11 +1,10 @@
 package dev.rafthttp.conformance.cases;
 
-import dev.rafthttp.conformance.wire.Headers;
-import java.util.Locale;
 import com.github.luben.zstd.Zstd;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Hash;
+import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
@@ -14,6 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 
 /** The sender of one resumable upload, which it cancels at the end. Not for several threads. */

@@ -182,7 +182,10 @@ final class Uploads {
                         "The limit of a part also holds for what it decompresses to.",
                         "a part that decompresses to one byte more than `max-append-size`",
                         "400 `invalid upload`",
-                        upload -> Checks.expect(upload.sendCompressed(0, new byte[upload.beginWithZstd() + 1]), 400, "invalid upload")));
+                        upload -> Checks.expect(
+                                upload.sendCompressed(0, new byte[upload.beginWithZstd() + 1]),
+                                400,
+                                "invalid upload")));
     }
 
     private static Case of(String id, String rule, String sent, String expected, Script script) {

@@ -1,12 +1,6 @@
 package dev.rafthttp.conformance.member;
 
 import dev.rafthttp.conformance.wire.BlockReader;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
-import java.util.Locale;
-import java.util.List;
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Headers;
@@ -21,15 +15,21 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A well-behaved member at a port of its own, to which the implementation connects. It answers each request, and passes
@@ -189,8 +189,11 @@ public final class SimulatedMember implements AutoCloseable {
             pushedMsgApps.add(connection);
         }
         boolean picks = kind == StreamKind.MSGAPP && picksBlocks;
-        List<String> offered = List.of(request.field("x-rafthttp-extensions").toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
-        List<String> picked = Stream.of("crc32c", "crc32c-optional", "zstd").filter(token -> picks && offered.contains(token)).toList();
+        List<String> offered = List.of(
+                request.field("x-rafthttp-extensions").toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
+        List<String> picked = Stream.of("crc32c", "crc32c-optional", "zstd")
+                .filter(token -> picks && offered.contains(token))
+                .toList();
         String named = picked.isEmpty() ? "" : "X-Rafthttp-Extensions: " + String.join(", ", picked) + "\r\n";
         connection.write("HTTP/1.1 100 Continue\r\n\r\n" + accepted(VERSION).replaceFirst("\r\n", "\r\n" + named));
         Runnable inUse = picks ? () -> hasBlocks.complete(!picked.isEmpty()) : () -> {};
@@ -198,7 +201,8 @@ public final class SimulatedMember implements AutoCloseable {
             read(connection, connection.body(request), kind, inUse);
             return;
         }
-        try (InputStream body = new BlockReader(connection.body(request), picked.get(0).startsWith("crc32c"), picked.contains("zstd"))) {
+        try (InputStream body = new BlockReader(
+                connection.body(request), picked.get(0).startsWith("crc32c"), picked.contains("zstd"))) {
             read(connection, body, kind, inUse);
         }
     }

@@ -50,7 +50,9 @@ public final class BlockReader extends InputStream {
             checksum.update(payload);
             require(!hasChecksums || in.readInt() == (int) checksum.getValue(), "a wrong checksum");
             frames = kind == Blocks.PLAIN ? ByteBuffer.wrap(payload) : decompress(ByteBuffer.wrap(payload));
-            require(frames.remaining() <= (kind == Blocks.SMALL ? Blocks.SMALL_BYTES : Blocks.MAX_BYTES), "too many bytes");
+            require(
+                    frames.remaining() <= (kind == Blocks.SMALL ? Blocks.SMALL_BYTES : Blocks.MAX_BYTES),
+                    "too many bytes");
         }
         return frames;
     }

@@ -29,7 +29,8 @@ public final class Blocks implements AutoCloseable {
 
     public static byte[] header(int kind, int length) {
         int fields = kind << 18 | length;
-        return Arrays.copyOfRange(ByteBuffer.allocate(4).putInt(fields << 4 | fields % 13).array(), 1, 4);
+        return Arrays.copyOfRange(
+                ByteBuffer.allocate(4).putInt(fields << 4 | fields % 13).array(), 1, 4);
     }
 
     public byte[] plain(byte[] frames) {
@@ -46,7 +47,11 @@ public final class Blocks implements AutoCloseable {
     public byte[] block(int kind, byte[] payload) {
         byte[] block = Frames.join(header(kind, payload.length), payload);
         checksum.update(block);
-        return hasChecksums ? Frames.join(block, ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array()) : block;
+        return hasChecksums
+                ? Frames.join(
+                        block,
+                        ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array())
+                : block;
     }
 
     @Override

@@ -1,11 +1,11 @@
 package dev.rafthttp.conformance.wire;
 
-import java.util.zip.CRC32C;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.zip.CRC32C;
 
 /** Hashes that every Java has. */
 public final class Hash {
@@ -25,7 +25,11 @@ public final class Hash {
     public static String crc32c(byte[] bytes) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes);
-        return "crc32c=:" + Base64.getEncoder().encodeToString(ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array()) + ":";
+        return "crc32c=:"
+                + Base64.getEncoder()
+                        .encodeToString(ByteBuffer.allocate(4)
+                                .putInt((int) checksum.getValue())
+                                .array()) + ":";
     }
 
     /** The hash from which etcd makes its IDs. */
