@@ -2046,6 +2046,7 @@ components:
         - dropped
         - roundTripP50Nanos
         - roundTripP99Nanos
+        - encoding
       additionalProperties: false
       properties:
         attached:
@@ -2089,6 +2090,30 @@ components:
           $ref: "#/components/schemas/Count"
         roundTripP99Nanos:
           $ref: "#/components/schemas/Count"
+        encoding:
+          description: The checksums and the compression of the lane. For the pipeline, those of the snapshots to the peer.
+          type: object
+          required: [checksums, bytesBefore, bytesAfter, checksumMismatches]
+          additionalProperties: false
+          properties:
+            checksums:
+              description: Whether the last stream to the peer has checksums.
+              type: boolean
+            compression:
+              description: The algorithm of that stream, such as `zstd`. Absent if it has no compression.
+              type: string
+            bytesBefore:
+              description: The bytes that were given to streams to the peer that have compression.
+              allOf:
+                - $ref: "#/components/schemas/Count"
+            bytesAfter:
+              description: What they became, with the headers and checksums of blocks, but without those of HTTP.
+              allOf:
+                - $ref: "#/components/schemas/Count"
+            checksumMismatches:
+              description: The number of streams, posts and parts of snapshots from the peer that were altered on their way.
+              allOf:
+                - $ref: "#/components/schemas/Count"
         lastFailure:
           description: |
             The last failure of a dial, stream or post. While the lane is not attached, this is the reason.

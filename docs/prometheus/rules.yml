@@ -128,6 +128,13 @@ groups:
         annotations:
           summary: "Member {{ $labels.local }} failed to handle messages to or from member {{ $labels.peer }}"
 
+      - alert: RafthttpChecksumMismatch
+        expr: sum by (instance, local, peer) (increase(rafthttp_checksum_mismatches_total[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Bytes from member {{ $labels.peer }} to member {{ $labels.local }} were altered on their way"
+
       - alert: RafthttpHeapFull
         expr: >-
           jvm_memory_pool_collection_used_bytes{job="rafthttp", pool=~".*(Old|Tenured) Gen"}

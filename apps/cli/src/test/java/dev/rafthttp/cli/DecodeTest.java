@@ -270,7 +270,8 @@ class DecodeTest {
                         + "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n"
                         + "x-rafthttp-extensions: quiet, crc32c\r\n\r\n");
 
-        assertThat(run("decode", "--stream=msgappv2", "--response=" + response, request)).isZero();
+        assertThat(run("decode", "--stream=msgappv2", "--response=" + response, request))
+                .isZero();
         assertThat(run("decode", "--stream=msgappv2", request)).isEqualTo(1);
 
         assertThat(outLines()).isEqualTo(expected);
@@ -307,7 +308,8 @@ class DecodeTest {
         List<byte[]> blocks = blocks("seed-sequence", "crc32c", 114);
         Path file = write("cut", List.of(blocks.get(0), Arrays.copyOf(blocks.get(1), 9)));
 
-        assertThat(run("decode", "--stream=msgappv2", "--extensions=crc32c", file.toString())).isEqualTo(1);
+        assertThat(run("decode", "--stream=msgappv2", "--extensions=crc32c", file.toString()))
+                .isEqualTo(1);
         assertThat(errLines()).singleElement().asString().endsWith("offset 130: the capture ends within a block");
     }
 
@@ -338,7 +340,8 @@ class DecodeTest {
                 extensions.contains("crc32c"), compresses ? Optional.of(new ZstdCompression()) : Optional.empty())) {
             for (int at = 0; at < frames.length; at += blockBytes) {
                 ByteBuffer piece = ByteBuffer.wrap(frames, at, Math.min(blockBytes, frames.length - at));
-                blocks.add(ByteString.copyFrom(encoder.encode(piece, compresses)).toByteArray());
+                blocks.add(
+                        ByteString.copyFrom(encoder.encode(piece, compresses)).toByteArray());
             }
         }
         return blocks;

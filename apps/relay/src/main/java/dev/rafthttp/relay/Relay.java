@@ -99,7 +99,10 @@ public final class Relay implements Service {
                 faults,
                 uploads());
         membership = read(names);
-        MetricsApi metricsApi = new MetricsApi(metrics, safety.metrics(RelayMetrics.of(membership, traffic, proxies)));
+        MetricsApi metricsApi = new MetricsApi(
+                metrics,
+                safety.metrics(RelayMetrics.of(
+                        membership, traffic, proxies, options.limits().encoding())));
         history = metricsApi.history(SHOWN);
         health = new Health(proxies::threads);
         RelayApi handler = new RelayApi(

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
@@ -38,7 +39,7 @@ final class RelayMetrics {
         this.traffic = traffic;
     }
 
-    static List<Collector> of(Membership membership, Traffic traffic, MemberProxies proxies) {
+    static List<Collector> of(Membership membership, Traffic traffic, MemberProxies proxies, PeerEncoding encoding) {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
                 metrics.types(
@@ -64,6 +65,7 @@ final class RelayMetrics {
                         DirectionCounts::corruptSum),
                 Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)),
                 Collectors.refusedPeerRequests(() -> sum(proxies, MemberProxy::refusedRequests)),
+                Collectors.nativeBytes(encoding),
                 Collectors.errors(traffic::errors));
     }
 

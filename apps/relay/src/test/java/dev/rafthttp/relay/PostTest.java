@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -15,8 +16,10 @@ import dev.rafthttp.relay.forwarding.PostInspector;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -51,6 +54,19 @@ class PostTest extends RelayFixture {
     private void awaitCounts(long in, long out, Map<String, Long> dropped) {
         await().untilAsserted(() -> assertThat(counts().types())
                 .containsExactly(Map.entry(MessageType.MsgApp, new DirectionCounts.TypeCounts(in, out, dropped))));
+    }
+
+    @Test
+    void shouldTakeTheChecksumAwayWhenItMatches() {
+        String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(MESSAGE)));
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send(head("Content-Digest: " + digest + "\nContent-Length: " + MESSAGE.length))
+                    .send(MESSAGE);
+            try (RawConnection next = origin.accept()) {
+                assertThat(next.head()).doesNotContainIgnoringCase("digest");
+                assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
+            }
+        }
     }
 
     @Test

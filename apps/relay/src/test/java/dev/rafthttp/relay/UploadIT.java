@@ -11,11 +11,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -27,6 +29,7 @@ import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
+import dev.rafthttp.zstd.ZstdCompression;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -206,6 +209,23 @@ class UploadIT {
         try (Stream<Path> files = Files.list(besideA.stateDir().resolve("snapshots"))) {
             assertThat(files).noneMatch(file -> file.getFileName().toString().startsWith("upload-"));
         }
+    }
+
+    @Test
+    void shouldCompressThePartsAndPostTheSameBytesWhenBothRelaysHaveCompression() {
+        Limits zstd = LIMITS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
+        byte[] body = BODY.clone();
+        Arrays.fill(body, 1024, body.length, (byte) 'x');
+        RelayOptions sender = beside(B, Relays.freeUrl(), zstd, uplinkOfA);
+        start(beside(A, uplinkOfA, zstd, targetOfA));
+        start(sender);
+
+        assertThat(post(body, body.length).head()).startsWith("HTTP/1.1 204 ");
+
+        assertThat(posted).containsExactly(body);
+        JsonObject encoding = Relays.encoding(sender, B, "pipeline");
+        assertThat(encoding.get("bytesBefore").getAsLong()).isGreaterThan(HALF);
+        assertThat(encoding.get("bytesAfter").getAsLong()).isBetween(1L, HALF / 10L);
     }
 
     @Test

@@ -156,6 +156,7 @@ public final class Sidecar implements Service {
                         inbox,
                         link,
                         outgoing,
+                        options.limits().encoding(),
                         transport::refusedConnections,
                         transport::refusedRequests,
                         errors::sum)));

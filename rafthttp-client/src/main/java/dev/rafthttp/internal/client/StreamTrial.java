@@ -65,8 +65,8 @@ final class StreamTrial {
                 .onRequestHeaders(request -> sentNanos = now())
                 .send(probe -> {
                     probeNanos = Math.min(probeNanos, now() - sentNanos);
-                    if (probe.isSucceeded()
-                            && ResponseErrors.isSuccess(headers.cluster(), probe.getResponse(), HttpStatus.OK_200)) {
+                    // WIRE: a relay forwards a probe to etcd, whose response names no cluster. The echo's must.
+                    if (probe.isSucceeded() && probe.getResponse().getStatus() == HttpStatus.OK_200) {
                         next.run();
                     } else {
                         result.complete(Passage.UNKNOWN);

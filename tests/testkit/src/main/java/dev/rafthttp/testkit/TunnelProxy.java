@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
 /** A forward proxy that knows only {@code CONNECT}, and takes every host for loopback. Two threads per tunnel. */
@@ -24,6 +25,7 @@ public final class TunnelProxy implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<String> targets = ConcurrentHashMap.newKeySet();
+    private final AtomicLong bytes = new AtomicLong();
     private volatile boolean blocksStreams;
 
     public TunnelProxy() {
@@ -42,6 +44,11 @@ public final class TunnelProxy implements AutoCloseable {
     /** The {@code host:port} of every tunnel so far. */
     public Set<String> targets() {
         return Set.copyOf(targets);
+    }
+
+    /** The TCP payload of all tunnels so far, in both directions. */
+    public long bytes() {
+        return bytes.get();
     }
 
     /** From now on a tunnel is closed at the request of a push stream. Finite requests pass. */
@@ -104,6 +111,7 @@ public final class TunnelProxy implements AutoCloseable {
                                 .lookingAt()) {
                     return;
                 }
+                bytes.addAndGet(length);
                 out.write(buffer, 0, length);
             }
         } catch (IOException ended) {

@@ -19,6 +19,7 @@ import java.util.Map;
  * @param snapshotRate the first limit for snapshots that are sent, in bytes per second; 0 for none
  * @param concurrentSnapshots how many snapshots are sent at a time
  * @param timeouts those that differ from the transport's defaults
+ * @param encoding checksums and compression
  */
 public record Limits(
         HeapLimits heap,
@@ -30,7 +31,8 @@ public record Limits(
         long snapshotBytes,
         long snapshotRate,
         int concurrentSnapshots,
-        Map<PeerTimeout, Duration> timeouts) {
+        Map<PeerTimeout, Duration> timeouts,
+        PeerEncoding encoding) {
     /** The defaults in this JVM. */
     public static final Limits OF_JVM = new Limits(
             HeapLimits.OF_JVM,
@@ -42,7 +44,8 @@ public record Limits(
             Long.MAX_VALUE,
             0,
             4,
-            Map.of());
+            Map.of(),
+            PeerEncoding.DEFAULT);
 
     /** A copy with other limits for the memory of messages. */
     public Limits withHeap(HeapLimits limits) {
@@ -56,7 +59,8 @@ public record Limits(
                 snapshotBytes,
                 snapshotRate,
                 concurrentSnapshots,
-                timeouts);
+                timeouts,
+                encoding);
     }
 
     /** A copy with other limits for senders at the ports for peers. */
@@ -71,7 +75,8 @@ public record Limits(
                 snapshotBytes,
                 snapshotRate,
                 concurrentSnapshots,
-                timeouts);
+                timeouts,
+                encoding);
     }
 
     /** A copy with another limit for received snapshot data. */
@@ -86,7 +91,8 @@ public record Limits(
                 bytes,
                 snapshotRate,
                 concurrentSnapshots,
-                timeouts);
+                timeouts,
+                encoding);
     }
 
     /** A copy with one timeout for dials, silent push streams and unreachable peers. */
@@ -107,13 +113,32 @@ public record Limits(
                 snapshotBytes,
                 snapshotRate,
                 concurrentSnapshots,
-                Map.copyOf(given));
+                Map.copyOf(given),
+                encoding);
+    }
+
+    /** A copy with other checksums and compression. */
+    public Limits withEncoding(PeerEncoding given) {
+        return new Limits(
+                heap,
+                access,
+                slowDelay,
+                apiConnections,
+                apiReaders,
+                peers,
+                snapshotBytes,
+                snapshotRate,
+                concurrentSnapshots,
+                timeouts,
+                given);
     }
 
     /** Sets those of the limits that a transport enforces. */
     public TransportConfig.Builder applyTo(TransportConfig.Builder config) {
         PeerTimeout.apply(timeouts, config);
+        encoding.compression().ifPresent(config::compression);
         return config.limits(heap)
+                .checksums(encoding.checksums())
                 .access(access)
                 .slowDelay(slowDelay)
                 .snapshotRate(snapshotRate)

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.metrics;
 
+import dev.rafthttp.admin.config.PeerEncoding;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
@@ -53,6 +54,14 @@ public final class Collectors {
                 "rafthttp_errors_total",
                 "Requests and streams that an error of the JVM, such as a lack of memory, has ended",
                 errors);
+    }
+
+    /** The memory of compression. */
+    public static Collector nativeBytes(PeerEncoding encoding) {
+        return gauge(
+                "rafthttp_compression_native_bytes",
+                "The most memory outside of the heap that the open compressors and decompressors hold",
+                encoding::nativeBytes);
     }
 
     /** The connections to peer ports that were closed because of limits. */

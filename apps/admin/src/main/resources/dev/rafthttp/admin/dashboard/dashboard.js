@@ -3,10 +3,10 @@
 import { NoToken, document_, events, useToken } from "./api.js";
 import { Chart } from "./charts.js";
 import { children, element, mark, shape, write } from "./dom.js";
-import { History, clusterOf } from "./model.js";
+import { History, bytesOf, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
 import { tap } from "./tap.js";
-import { ago, bytes, count, duration, hasEnded, list, progress, rate, reasons, sentence, time } from "./words.js";
+import { ago, bytes, count, duration, hasEnded, list, progress, rate, reasons, saved, sentence, time } from "./words.js";
 
 const STATUS_MILLIS = 1000;
 const MOST_EVENTS = 200;
@@ -70,8 +70,16 @@ function showVerdict() {
     ? [`${rate(total("sent"))} messages/s sent`, `${rate(total("received"))} received`]
     : [`${rate(total("sent"))} messages/s`];
   parts.push(`${count(waiting)} waiting`, `${dropped === 0 ? "none" : count(dropped)} dropped in 15 minutes`);
+  const compressed = bytesOf(cluster.links);
+  if (compressed.bytesBefore > 0) {
+    parts.push(`compression ${saved(compressed)}`);
+  }
   if (cluster.node?.attached && cluster.node.waitingMessages > 0) {
     parts.push(`${count(cluster.node.waitingMessages)} wait for the node`);
+  }
+  const mismatches = cluster.links.reduce((all, each) => all + each.mismatches, 0);
+  if (mismatches > 0) {
+    parts.push(plural(mismatches, "1 checksum mismatch", "# checksum mismatches"));
   }
   write($("numbers"), parts.join(" · "));
 }
@@ -153,6 +161,14 @@ const LANE_COLUMNS = [
     ),
     isNumber: true,
   },
+  {
+    title: () => "Compression",
+    show: text(([, { encoding }]) =>
+      encoding.bytesBefore > 0 ? `${bytes(encoding.bytesBefore)} → ${bytes(encoding.bytesAfter)}, ${saved(encoding)}` : "–",
+    ),
+    isNumber: true,
+    isLeftOut: () => selected().bytesBefore === 0,
+  },
   { title: () => "In doubt", show: text(([, lane]) => count(lane.inDoubt)), isNumber: true },
   { title: () => "Dropped", show: text(([, lane]) => reasons(lane.dropped) || "0"), isNumber: true },
 ];
@@ -165,7 +181,9 @@ function laneState(cell, [name, lane]) {
   }
   write(cell.children[1], isPost ? "posts" : lane.attached ? "attached" : "detached");
   const failure = !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.withNames(lane.lastFailure.reason)}` : "";
-  write(cell.children[2], lane.batched ? " in batches" : failure);
+  const { compression, checksums } = lane.encoding;
+  const ways = [lane.batched && "in batches", compression, checksums && "checksums"].filter(Boolean).join(", ");
+  write(cell.children[2], failure || (ways && ` ${ways}`));
 }
 
 function showTable(table, columns, rows, keyOf) {
@@ -232,6 +250,12 @@ function showLink() {
   facts.push(link.activeSince ? `active since ${time(link.activeSince)}` : "not active");
   if (link.droppedSum > 0) {
     facts.push(`dropped: ${reasons(link.dropped)}`);
+  }
+  if (link.bytesBefore > 0) {
+    facts.push(`compression ${saved(link)}`);
+  }
+  if (link.mismatches > 0) {
+    facts.push(`${plural(link.mismatches, "1 checksum mismatch", "# checksum mismatches")} from ${to}`);
   }
   write($("link-facts"), facts.join(" · "));
   showTable($("lanes"), LANE_COLUMNS, LANES.map((lane) => [lane, link.lanes[lane]]), ([name]) => name);

@@ -13,6 +13,11 @@ function addTo(counts, more) {
   return counts;
 }
 
+/** The bytes before and after compression, of several lanes or links together. */
+export function bytesOf(all) {
+  return { bytesBefore: sum(all.map((each) => each.bytesBefore)), bytesAfter: sum(all.map((each) => each.bytesAfter)) };
+}
+
 /**
  * The way from one member to another, as one transport sees it.
  *
@@ -44,6 +49,8 @@ function link(from, peer, traffic) {
     inDoubt: traffic ? traffic.inDoubt : sum(lanes.map((lane) => lane.inDoubt)),
     dropped,
     droppedSum: sum(Object.values(dropped)),
+    ...bytesOf(lanes.map((lane) => lane.encoding)),
+    mismatches: sum(lanes.map((lane) => lane.encoding.checksumMismatches)),
     // On streams of etcd's dialect, nothing but probes can be measured.
     roundTripNanos: slowest?.roundTripP50Nanos ?? peer.link?.delayNanos ?? null,
   };

@@ -37,6 +37,12 @@ export function bytes(value) {
   return `${power === 0 ? value : short.format(value / 1024 ** power)} ${units[power]}`;
 }
 
+/** What compression did. Tiny and random messages grow by the headers of their blocks. */
+export function saved({ bytesBefore, bytesAfter }) {
+  const percent = Math.trunc(100 - (100 * bytesAfter) / bytesBefore);
+  return percent < 0 ? `added ${-percent} %` : `saved ${percent} %`;
+}
+
 export function time(date) {
   return date.toLocaleTimeString("en-GB");
 }

@@ -61,7 +61,7 @@ class DocumentsTest {
                 7,
                 8,
                 Optional.of(new LaneFailure(NOW, "connection refused")),
-                PeerStatus.Encoding.NONE);
+                new PeerStatus.Encoding(true, Optional.of("zstd"), 100, 9, 1));
         PeerStatus peer = new PeerStatus(
                 MemberId.parse("b"),
                 List.of(URI.create("http://10.0.0.2:2380")),
@@ -97,7 +97,9 @@ class DocumentsTest {
                         + "\"sent\":3,\"delivered\":4,"
                         + "\"inDoubt\":5,\"dropped\":{\"queue_full\":6},"
                         + "\"roundTripP50Nanos\":7,\"roundTripP99Nanos\":8,\"lastFailure\":{"
-                        + "\"time\":\"2026-11-30T20:00:00Z\",\"reason\":\"connection refused\"}}},"
+                        + "\"time\":\"2026-11-30T20:00:00Z\",\"reason\":\"connection refused\"},"
+                        + "\"encoding\":{\"checksums\":true,\"compression\":\"zstd\",\"bytesBefore\":100,"
+                        + "\"bytesAfter\":9,\"checksumMismatches\":1}}},"
                         + "\"follower\":{\"latency\":{\"currentNanos\":1,\"averageNanos\":2.5,"
                         + "\"standardDeviationNanos\":0.5,\"minimumNanos\":1,\"maximumNanos\":4},"
                         + "\"counts\":{\"success\":5,\"fail\":6}},"

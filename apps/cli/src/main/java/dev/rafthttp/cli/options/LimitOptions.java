@@ -225,7 +225,8 @@ public class LimitOptions {
                         TransportConfig.MAX_CONCURRENT_SNAPSHOTS,
                         usual.concurrentSnapshots(),
                         errors),
-                usual.timeouts());
+                usual.timeouts(),
+                usual.encoding());
     }
 
     private long snapshotRate(ValidationErrors errors) {

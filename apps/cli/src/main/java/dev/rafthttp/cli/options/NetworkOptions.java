@@ -1,7 +1,11 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.Checksums;
+import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.config.PeerTimeout;
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.zstd.ZstdCompression;
 import java.net.URI;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -11,9 +15,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that fit the transport to the network between the members: a forward proxy, and every timeout. */
+/** The options that fit the transport to the network between the members: a forward proxy, compression, checksums, and every timeout. */
 public final class NetworkOptions {
     public static final String PROXY_URL = "--peer-proxy-url";
+    public static final String COMPRESSION = "--peer-compression";
+    public static final String CHECKSUMS = "--peer-checksums";
 
     private static final String DIAL = "--peer-dial-timeout";
     private static final String STREAM = "--peer-stream-timeout";
@@ -44,6 +50,20 @@ public final class NetworkOptions {
             description =
                     "a forward proxy, http://HOST:PORT, through which peers are reached with CONNECT (default: none; HTTP_PROXY and HTTPS_PROXY are ignored)")
     public @Nullable String proxyUrl;
+
+    @Option(
+            names = COMPRESSION,
+            paramLabel = "zstd|none",
+            description =
+                    "compress streams and snapshots between sidecars or relays that both have this option; sizes then tell of contents, also under TLS (default none)")
+    public @Nullable String compression;
+
+    @Option(
+            names = CHECKSUMS,
+            paramLabel = "auto|on|off",
+            description =
+                    "when to ask for checksums between sidecars or relays; they are used if either end asks; auto: without TLS (default auto)")
+    public @Nullable String checksums;
 
     @Option(
             names = DIAL,
@@ -139,6 +159,40 @@ public final class NetworkOptions {
     /** Reads the forward proxy; a wrong one is added to the errors. */
     public Optional<URI> forwardProxy(ValidationErrors errors) {
         return Values.url(PROXY_URL, proxyUrl, errors);
+    }
+
+    /** Reads checksums and compression, and loads native code if that is asked for. Adds what is wrong to the errors. */
+    public PeerEncoding encoding(ValidationErrors errors) {
+        return new PeerEncoding(
+                Values.parse(CHECKSUMS, checksums, NetworkOptions::checksums, "auto, on or off", errors)
+                        .orElse(Checksums.AUTO),
+                compression(errors));
+    }
+
+    private static Checksums checksums(String text) {
+        return switch (text) {
+            case "auto" -> Checksums.AUTO;
+            case "on" -> Checksums.ON;
+            case "off" -> Checksums.OFF;
+            default -> throw new IllegalArgumentException(text);
+        };
+    }
+
+    private Optional<Compression> compression(ValidationErrors errors) {
+        if ("zstd".equals(compression)) {
+            try {
+                return Optional.of(new ZstdCompression());
+            } catch (IllegalStateException e) {
+                errors.add(
+                        COMPRESSION,
+                        "zstd",
+                        "none",
+                        String.valueOf(e.getMessage()).replace('\n', ' '));
+            }
+        } else if (compression != null && !compression.equals("none")) {
+            errors.add(COMPRESSION, compression, "zstd or none");
+        }
+        return Optional.empty();
     }
 
     /** Reads the timeouts that are given, and checks them against each other. Adds what is wrong to the errors. */

@@ -15,6 +15,7 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.NamedValues;
+import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.util.TokenFile;
@@ -86,6 +87,7 @@ final class RelayChecks {
         Limits limits = flags.limits
                 .check(errors)
                 .withTimeouts(flags.network.timeouts(errors))
+                .withEncoding(flags.network.encoding(errors))
                 .withSnapshotBytes(quota());
         Experiment experiment = flags.experiment.check(errors);
         Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
@@ -148,6 +150,8 @@ final class RelayChecks {
                         flags.limits.snapshotRate,
                         "this option only with " + RelayFlags.LOCAL + ", because only uplinks are paced");
             }
+            requireUplinks(NetworkOptions.COMPRESSION, flags.network.compression, "zstd");
+            requireUplinks(NetworkOptions.CHECKSUMS, flags.network.checksums, "on");
             return;
         }
         if (!names.contains(flags.cluster.local)) {
@@ -161,6 +165,12 @@ final class RelayChecks {
         List<String> others = new ArrayList<>(names);
         others.remove(flags.cluster.local);
         require(RelayFlags.UPLINKS, flags.peering.uplinks, others);
+    }
+
+    private void requireUplinks(String option, @Nullable String given, String value) {
+        if (value.equals(given)) {
+            errors.add(option, value, "this value only with " + RelayFlags.LOCAL + ", because it is for uplinks");
+        }
     }
 
     private void require(String option, @Nullable String given, Iterable<String> required) {

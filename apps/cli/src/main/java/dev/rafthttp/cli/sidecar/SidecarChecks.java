@@ -89,6 +89,7 @@ public final class SidecarChecks {
         Limits limits = flags.limits
                 .check(errors)
                 .withTimeouts(flags.network.timeouts(errors))
+                .withEncoding(flags.network.encoding(errors))
                 .withSnapshotBytes(LimitOptions.size(
                         SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.limits.maxSnapshotDirBytes, Long.MAX_VALUE, errors));
         Optional<URI> forwardProxy = flags.network.forwardProxy(errors);

@@ -35,8 +35,8 @@ final class Estimate implements TraceReader.Sink, AutoCloseable {
     private final Compression compression;
     private final Consumer<String> notes;
     private final FrameBuffer frames = new FrameBuffer();
-    private final Map<Route, EncodedStream> streams = new TreeMap<>(
-            Comparator.comparing(Route::from, Long::compareUnsigned)
+    private final Map<Route, EncodedStream> streams =
+            new TreeMap<>(Comparator.comparing(Route::from, Long::compareUnsigned)
                     .thenComparing(Route::to, Long::compareUnsigned)
                     .thenComparing(Route::lane));
     private final Count all = new Count();
@@ -59,7 +59,8 @@ final class Estimate implements TraceReader.Sink, AutoCloseable {
         if (streams.size() == MAX_STREAMS && !streams.containsKey(route)) {
             throw new IOException("line " + line + ": the trace has more than " + MAX_STREAMS + " streams");
         }
-        hasEntryData |= message.getEntriesList().stream().anyMatch(entry -> !entry.getData().isEmpty());
+        hasEntryData |= message.getEntriesList().stream()
+                .anyMatch(entry -> !entry.getData().isEmpty());
         long nanos = TimeUnit.SECONDS.toNanos(time.getEpochSecond()) + time.getNano();
         streams.computeIfAbsent(route, key -> new EncodedStream(key, nanos)).write(message, nanos);
         return true;

@@ -110,7 +110,8 @@ class LimitOptionsTest {
                         Long.MAX_VALUE,
                         0,
                         4,
-                        Map.of()));
+                        Map.of(),
+                        Limits.OF_JVM.encoding()));
         assertThat(errors.isEmpty()).isTrue();
     }
 

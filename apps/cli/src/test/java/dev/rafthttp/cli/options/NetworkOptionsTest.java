@@ -3,13 +3,16 @@ package dev.rafthttp.cli.options;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.config.PeerTimeout;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -30,6 +33,7 @@ class NetworkOptionsTest {
     private Map<PeerTimeout, Duration> timeouts(String... arguments) {
         NetworkOptions options = CommandLine.populateCommand(new NetworkOptions(), arguments);
         options.forwardProxy(errors);
+        options.encoding(errors);
         return options.timeouts(errors);
     }
 
@@ -74,6 +78,21 @@ class NetworkOptionsTest {
         assertThat(errors.isEmpty()).isTrue();
     }
 
+    @Test
+    void shouldConfigureTheTransportWhenCompressionAndChecksumsAreGiven() {
+        NetworkOptions options =
+                CommandLine.populateCommand(new NetworkOptions(), "--peer-compression=zstd", "--peer-checksums=off");
+
+        TransportConfig config = Limits.OF_JVM
+                .withEncoding(options.encoding(errors))
+                .applyTo(TransportConfig.builder(new MemberId(1), new ClusterId(1)))
+                .build();
+
+        assertThat(config.compression().map(Compression::name)).contains("zstd");
+        assertThat(config.checksums()).isEqualTo(Checksums.OFF);
+        assertThat(new NetworkOptions().encoding(errors)).isEqualTo(PeerEncoding.DEFAULT);
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
  --peer-dial-timeout | 5 | a number with a unit, ms, s or m, from 1ms to 3600s
@@ -82,6 +101,8 @@ class NetworkOptionsTest {
  --peer-link-heartbeat-interval | 3s | at most 2500ms, which is half of --peer-stream-timeout
  --peer-ack-interval | 1s | at most 500ms, which is --peer-idle-ack-interval
  --peer-max-redial-pause | 10ms | at least 50ms, which is --peer-min-redial-pause
+ --peer-compression | gzip | zstd or none
+ --peer-checksums | true | auto, on or off
  --peer-proxy-url | https://proxy:3128 | http://HOST:PORT; its scheme is not http
  """)
     void shouldNameOptionValueAndLimitWhenAValueIsWrong(String option, String value, String expected) {

@@ -105,6 +105,15 @@ class RelayChecksTest {
     }
 
     @Test
+    void shouldTakeCompressionOnlyWhenThereAreUplinks() {
+        flags.network.compression = "zstd";
+        assertThat(errors()).singleElement().asString().contains("--peer-compression", "only with --local");
+        besideB();
+
+        assertThat(conclude().limits().encoding().compression()).isPresent();
+    }
+
+    @Test
     void shouldTakeIdsAsGivenWhenTheyCannotBeDerived() {
         flags.cluster.memberIds = "c=1234abcd";
         flags.cluster.clusterId = "fa382b6b47c3c31";

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay.forwarding;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Buffers;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
@@ -15,15 +16,20 @@ final class CollectedRequest extends Request.Wrapper {
     private final long length;
     private final HttpFields headers;
 
-    CollectedRequest(Request request, ByteString body) {
+    /** @param hasDigest whether the next hop gets the body's checksum. The sender's was for the last hop only */
+    CollectedRequest(Request request, ByteString body, boolean hasDigest) {
         super(request);
         this.body = new ByteBufferContentSource(Buffers.split(body.asReadOnlyByteBuffer()));
         this.length = body.size();
-        this.headers = HttpFields.build(request.getHeaders())
+        HttpFields.Mutable fields = HttpFields.build(request.getHeaders())
                 .remove(HttpHeader.EXPECT)
                 .remove(HttpHeader.TRANSFER_ENCODING)
-                .put(new HttpField(HttpHeader.CONTENT_LENGTH, Long.toString(length)))
-                .asImmutable();
+                .remove(UploadHeaders.CONTENT_DIGEST)
+                .put(new HttpField(HttpHeader.CONTENT_LENGTH, Long.toString(length)));
+        if (hasDigest) {
+            fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body.asReadOnlyByteBufferList()));
+        }
+        this.headers = fields.asImmutable();
     }
 
     @Override

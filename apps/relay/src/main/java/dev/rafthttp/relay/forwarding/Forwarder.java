@@ -9,6 +9,7 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -78,6 +79,11 @@ public final class Forwarder extends ProxyHandler.Reverse {
     /** How long a connection is used. Only a new one looks the name of the next hop up again. */
     private static final Duration MAX_CONNECTION_AGE = Duration.ofSeconds(2);
 
+    // On an uplink a connection lasts from one of etcd's probes to the next, 4 s later. A new one would double their
+    // bytes.
+    private static final Duration UPLINK_UNUSED_TIMEOUT = Duration.ofMillis(4500);
+    private static final Duration MAX_UPLINK_CONNECTION_AGE = Duration.ofSeconds(30);
+
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
@@ -133,11 +139,12 @@ public final class Forwarder extends ProxyHandler.Reverse {
         this.senders = senders;
         this.uplink = uplink;
         this.connections = ClientTls.transport(tls);
+        Duration maxAge = uplink.isPresent() ? MAX_UPLINK_CONNECTION_AGE : MAX_CONNECTION_AGE;
         ClientTls.limitAge(
                 connections,
                 tls.map(files -> files.files().renewalStep())
-                        .filter(step -> step.compareTo(MAX_CONNECTION_AGE) < 0)
-                        .orElse(MAX_CONNECTION_AGE));
+                        .filter(step -> step.compareTo(maxAge) < 0)
+                        .orElse(maxAge));
         this.member = member;
         this.forwardProxy = forwardProxy;
     }
@@ -148,7 +155,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         connector.setSelectors(1);
         connector.setExecutor(threads);
         connector.setConnectTimeout(CONNECT_TIMEOUT);
-        connector.setIdleTimeout(UNUSED_TIMEOUT);
+        connector.setIdleTimeout(uplink.isPresent() ? UPLINK_UNUSED_TIMEOUT : UNUSED_TIMEOUT);
         return new AnyHostClient(connections);
     }
 
@@ -178,12 +185,15 @@ public final class Forwarder extends ProxyHandler.Reverse {
         boolean isMessage = route.kind() == Route.Kind.MESSAGE;
         // A small body is collected too, so that a slow sender holds no connection to the member.
         if (isMessage || (route.kind() == Route.Kind.PEER_API && request.getLength() > 0)) {
+            boolean hasDigest = isMessage && uplink.filter(Uplink::hasChecksums).isPresent();
             posts.collect(
                     request,
                     response,
                     callback,
                     isMessage,
-                    whole -> super.handle(new RelayedRequest(whole), response, callback));
+                    () -> PostInspector.named(request).flatMap(senders::find).ifPresent(Peer::damagedPost),
+                    body -> super.handle(
+                            new RelayedRequest(new CollectedRequest(request, body, hasDigest)), response, callback));
             return true;
         }
         RelayedRequest relayed = new RelayedRequest(request);

@@ -22,6 +22,7 @@ import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.CertifiedPosts;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
@@ -161,9 +162,16 @@ public final class PostInspector {
      * Reads the whole body of a request, and passes it on or refuses it.
      *
      * @param isMessage whether the body is a Raft message, which is checked
-     * @param onward takes the request with its body
+     * @param damaged is told if the body does not match its checksum
+     * @param onward takes the body
      */
-    void collect(Request request, Response response, Callback callback, boolean isMessage, Consumer<Request> onward) {
+    void collect(
+            Request request,
+            Response response,
+            Callback callback,
+            boolean isMessage,
+            Runnable damaged,
+            Consumer<ByteString> onward) {
         if (request.getLength() > maxMessageBytes) {
             tooLarge(request, response, callback);
             return;
@@ -173,6 +181,17 @@ public final class PostInspector {
         new BodyCollector(request, maxMessageBytes, charge, pace, new BodyCollector.Sink() {
                     @Override
                     public void whole(ByteString body) {
+                        if (new UploadHeaders(request.getHeaders()::get).isDamaged(body.asReadOnlyByteBufferList())) {
+                            charge.close();
+                            damaged.run();
+                            log(
+                                    request,
+                                    new Refused(
+                                            Refusal.CHECKSUM_MISMATCH,
+                                            "its " + body.size() + " bytes were altered on their way"));
+                            refuse(response, callback, Refusal.CHECKSUM_MISMATCH);
+                            return;
+                        }
                         Refusal refusal;
                         try {
                             refusal = isMessage ? inspect(request, body, charge, false) : null;
@@ -185,7 +204,7 @@ public final class PostInspector {
                             charge.close();
                             take(response, callback);
                         } else if (refusal == null) {
-                            onward.accept(new CollectedRequest(request, body));
+                            onward.accept(body);
                         } else {
                             charge.close();
                             refuse(response, callback, refusal);

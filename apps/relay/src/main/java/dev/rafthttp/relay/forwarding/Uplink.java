@@ -10,6 +10,9 @@ public interface Uplink {
     /** The member beside the relay. */
     MemberId sender();
 
+    /** Whether single posts on this way get a checksum. */
+    boolean hasChecksums();
+
     /** As {@code RaftTransport.sendSnapshot}, for data of unknown size. */
     CompletionStage<Void> send(Message message, InputStream data);
 }

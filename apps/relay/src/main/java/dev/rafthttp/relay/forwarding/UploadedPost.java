@@ -62,7 +62,7 @@ final class UploadedPost {
             // From here on the transport counts it.
             CountedMessage checked = CountedMessage.take(request);
             if (checked != null) {
-                chunk.skip((int) (body.dataOffset() - offset));
+                chunk.skip(body.dataOffset() - offset);
                 uplink.send(checked.message(), new ArrivingData(chunk, body))
                         .whenComplete((done, failure) -> ended(failure == null ? null : Failures.cause(failure)));
                 return;

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerUnreachableException;
@@ -301,6 +302,11 @@ public final class MemberProxies implements AutoCloseable {
         @Override
         public MemberId sender() {
             return local;
+        }
+
+        @Override
+        public boolean hasChecksums() {
+            return limits.encoding().checksums() != Checksums.OFF;
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.rafthttp.relay.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.HeapLimits;
@@ -71,12 +72,13 @@ public class PostInspectorFuzzTest {
         }
 
         void check() {
-            List<Request> onward = new ArrayList<>();
+            List<ByteString> onward = new ArrayList<>();
             INSPECTOR.collect(
                     Doing.as(Request.class, this::responseOfRequest),
                     Doing.as(Response.class, this::responseOfResponse),
                     Callback.from(() -> responses++),
                     true,
+                    () -> {},
                     onward::add);
 
             assertThat(onward.size() + responses).isEqualTo(1);
@@ -84,8 +86,10 @@ public class PostInspectorFuzzTest {
             if (onward.isEmpty()) {
                 assertThat(statuses.get(0)).isIn(400, 403, 404, 412, 413, 503);
             } else {
-                assertThat(onward.get(0).getLength()).isEqualTo(input.length);
-                assertThat(bytes(onward.get(0))).isEqualTo(input);
+                Request collected =
+                        new CollectedRequest(Doing.as(Request.class, this::responseOfRequest), onward.get(0), false);
+                assertThat(collected.getLength()).isEqualTo(input.length);
+                assertThat(bytes(collected)).isEqualTo(input);
                 assertThat(message().getTo()).isEqualTo(STANDS_FOR.value());
             }
             atEnd.forEach(Runnable::run);

@@ -53,7 +53,7 @@ public final class SnapshotEvents implements TransportListener {
                 }
             }
 
-            /** At once, so that the last event has all retries. */
+            // At once, so that the last event has all retries.
             @Override
             public void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
                 Supplier<PeerStatus> known = status;

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.status;
 
+import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
@@ -25,6 +26,7 @@ public final class NodeMetrics {
             NodeInbox inbox,
             NodeLink link,
             Outgoing outgoing,
+            PeerEncoding encoding,
             Supplier<? extends Map<String, Long>> refusedConnections,
             Supplier<? extends Map<Integer, Long>> refusedPeerRequests,
             LongSupplier errors) {
@@ -66,6 +68,7 @@ public final class NodeMetrics {
                         "reason"),
                 Collectors.refusedConnections(refusedConnections),
                 Collectors.refusedPeerRequests(refusedPeerRequests),
+                Collectors.nativeBytes(encoding),
                 Collectors.errors(errors));
     }
 }

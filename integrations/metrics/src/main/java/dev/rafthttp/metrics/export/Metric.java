@@ -48,7 +48,8 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
     private static final List<String> RETRY = List.of("local", "peer", "direction", "reason");
     private static final List<String> DROP = List.of("local", "peer", "direction", "lane", "type", "reason");
 
-    static final List<Metric> ALL = Stream.of(ofEtcd(), ofMessages(), ofLanes(), ofPeers(), ofTransfers())
+    static final List<Metric> ALL = Stream.of(
+                    ofEtcd(), ofMessages(), ofLanes(), ofEncodings(), ofPeers(), ofTransfers())
             .flatMap(List::stream)
             .toList();
 
@@ -322,6 +323,38 @@ record Metric(MetricType type, String name, List<String> labels, String help, Bi
                                 transport.local(),
                                 peer.counts().id(),
                                 lane.label()))));
+    }
+
+    private static List<Metric> ofEncodings() {
+        return List.of(
+                lanes(
+                        STREAMS,
+                        MetricType.GAUGE,
+                        "rafthttp_stream_compressed",
+                        "1 if the last stream to the peer has compression, otherwise 0",
+                        (peer, lane) ->
+                                status(peer, lane).encoding().compression().isPresent() ? 1 : 0),
+                lanes(
+                        STREAMS,
+                        MetricType.GAUGE,
+                        "rafthttp_stream_checksummed",
+                        "1 if the last stream to the peer has checksums, otherwise 0",
+                        (peer, lane) -> status(peer, lane).encoding().checksums() ? 1 : 0),
+                status(
+                        MetricType.COUNTER,
+                        "rafthttp_compression_input_bytes_total",
+                        "Bytes to the peer before compression; on the lane `pipeline`, those of snapshots",
+                        lane -> lane.encoding().bytesBefore()),
+                status(
+                        MetricType.COUNTER,
+                        "rafthttp_compression_output_bytes_total",
+                        "What these bytes became, with the headers and checksums of blocks",
+                        lane -> lane.encoding().bytesAfter()),
+                status(
+                        MetricType.COUNTER,
+                        "rafthttp_checksum_mismatches_total",
+                        "Streams, posts and parts of snapshots from the peer that were altered on their way",
+                        lane -> lane.encoding().checksumMismatches()));
     }
 
     private static LaneStatus status(Counted.Peer peer, Lane lane) {

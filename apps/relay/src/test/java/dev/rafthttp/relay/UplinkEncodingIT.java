@@ -1,0 +1,171 @@
+package dev.rafthttp.relay;
+
+import static dev.rafthttp.relay.fixture.Relays.A;
+import static dev.rafthttp.relay.fixture.Relays.B;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.PeerEncoding;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.ListeningTransport;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.fixture.ScriptedOrigin;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.zstd.ZstdCompression;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Checksums and compression on the uplink from the relay of member b to that of member a. */
+class UplinkEncodingIT {
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final byte[] POST = Relays.heartbeatOfB();
+    private static final String DIGEST = "Content-Digest: " + UploadHeaders.crc32c(List.of(ByteBuffer.wrap(POST)));
+
+    private final URI frontendOfA = Relays.freeUrl();
+    private final URI frontendOfB = Relays.freeUrl();
+    private final URI uplinkOfA = Relays.freeUrl();
+    private final URI uplinkOfB = Relays.freeUrl();
+    private final List<Message> tapped = new CopyOnWriteArrayList<>();
+    private final List<AutoCloseable> running = new ArrayList<>();
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Checksums.class)
+    void shouldGiveAPostAChecksumWhenChecksumsAreNotOff(Checksums checksums) {
+        ScriptedOrigin otherRelay = keep(new ScriptedOrigin());
+        relay(B, uplinkOfB, otherRelay.url(), Relays.freeUrl(), new PeerEncoding(checksums, Optional.empty()));
+
+        keep(RawConnection.to(frontendOfA))
+                .send(Relays.headOfB("POST /raft", POST.length))
+                .send(POST);
+
+        RawConnection next = keep(otherRelay.accept());
+        // The relay dials its streams there too.
+        while (next.beginsWith("POST /raft/stream/")) {
+            next = keep(otherRelay.accept());
+        }
+        assertThat(next.head()
+                        .lines()
+                        .filter(line -> line.startsWith("Content-Digest"))
+                        .toList())
+                .isEqualTo(checksums == Checksums.OFF ? List.of() : List.of(DIGEST));
+        assertThat(next.bytes(POST.length)).isEqualTo(POST);
+    }
+
+    @Test
+    void shouldRefuseAndCountAPostBeforeAnythingSeesItWhenItWasAltered() {
+        ScriptedOrigin member = keep(new ScriptedOrigin());
+        RelayOptions besideA = relay(A, uplinkOfA, member.url(), uplinkOfB, PeerEncoding.DEFAULT);
+        String head = Relays.headOfB("POST /raft", POST.length).replace("\n\n", "\n" + DIGEST + "\n\n");
+        byte[] altered = POST.clone();
+        // Another type, and still a valid message.
+        altered[1] ^= 1;
+
+        RawConnection refused = keep(RawConnection.to(uplinkOfA)).send(head).send(altered);
+
+        assertThat(refused.head()).startsWith("HTTP/1.1 400 ");
+        assertThat(refused.beginsWith("checksum mismatch")).isTrue();
+        assertThat(tapped).isEmpty();
+        assertThat(Relays.encoding(besideA, A, "pipeline")
+                        .get("checksumMismatches")
+                        .getAsLong())
+                .isOne();
+
+        keep(RawConnection.to(uplinkOfA)).send(head).send(POST);
+
+        RawConnection next = keep(member.accept());
+        assertThat(next.head()).doesNotContainIgnoringCase("digest");
+        assertThat(next.bytes(POST.length)).isEqualTo(POST);
+    }
+
+    @Test
+    void shouldCompressBothLanesWhenBothRelaysHaveCompression() {
+        PeerEncoding zstd = new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression()));
+        RecordingCallback inboxOfA = new RecordingCallback();
+        ListeningTransport a = member(A, B, frontendOfB, inboxOfA);
+        ListeningTransport b = member(B, A, frontendOfA, new RecordingCallback());
+        relay(A, uplinkOfA, a.urls().get(0), uplinkOfB, zstd);
+        RelayOptions besideB = relay(B, uplinkOfB, uplinkOfA, b.urls().get(0), zstd);
+        Entry.Builder entry = Entry.newBuilder().setData(ByteString.copyFromUtf8("pod ".repeat(25_000)));
+
+        Map.of(Lane.MSGAPP, MessageType.MsgApp, Lane.MESSAGE, MessageType.MsgProp)
+                .forEach((lane, type) -> {
+                    Message message = Message.newBuilder()
+                            .setType(type)
+                            .setFrom(B.value())
+                            .setTo(A.value())
+                            .setIndex(7)
+                            .addEntries(entry)
+                            .build();
+                    // Until the streams are open, messages go as posts.
+                    await().atMost(LIMIT).untilAsserted(() -> {
+                        b.send(message);
+                        JsonObject encoding = Relays.encoding(besideB, B, lane.label());
+                        assertThat(encoding.get("bytesAfter").getAsLong())
+                                .isPositive()
+                                .isLessThan(encoding.get("bytesBefore").getAsLong() / 10);
+                        assertThat(encoding.toString()).contains("\"compression\":\"zstd\"", "\"checksums\":true");
+                        assertThat(inboxOfA.processed().contains(message)).isTrue();
+                    });
+                });
+    }
+
+    private <T extends AutoCloseable> T keep(T opened) {
+        running.add(0, opened);
+        return opened;
+    }
+
+    private ListeningTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
+        TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
+                .peerDialect(Dialect.ETCD)
+                .dialTimeout(LIMIT)
+                .build();
+        ListeningTransport transport = keep(
+                ListeningTransport.builder(config, inbox).listen("127.0.0.1", 0).build());
+        transport.addPeer(other, List.of(itsFrontend));
+        transport.start();
+        return transport;
+    }
+
+    private RelayOptions relay(MemberId local, URI uplink, URI toA, URI toB, PeerEncoding encoding) {
+        RelayOptions options = Relays.options(
+                new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
+                Limits.OF_JVM.withPeerTimeout(LIMIT).withEncoding(encoding),
+                Experiment.NONE,
+                Relays.member(A, frontendOfA, toA),
+                Relays.member(B, frontendOfB, toB));
+        keep(new Relay(new LogNames(), options, tapped::add)).start();
+        return options;
+    }
+}

@@ -1,0 +1,111 @@
+package dev.rafthttp.system;
+
+import static dev.rafthttp.testkit.KubernetesCorpus.FOLLOWER;
+import static dev.rafthttp.testkit.KubernetesCorpus.LEADER;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.github.luben.zstd.ZstdInputStream;
+import dev.rafthttp.Checksums;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.PeerEncoding;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.KubernetesCorpus;
+import dev.rafthttp.testkit.TunnelProxy;
+import dev.rafthttp.zstd.ZstdCompression;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What an etcd leader sent under Kubernetes, through two sidecars. Each message is posted when the one before it has arrived. */
+@Tag("network")
+class KubernetesCorpusIT extends SidecarFixture {
+    @Test
+    @Timeout(600)
+    void shouldDeliverEveryMessageEqualInATenthOfTheBytesWhenBothSidecarsHaveCompression() throws Exception {
+        List<Message> corpus = corpus();
+        assertThat(corpus.size()).isEqualTo(KubernetesCorpus.MESSAGES);
+
+        long plain = bytesOf(corpus, PeerEncoding.DEFAULT);
+        long compressed = bytesOf(corpus, new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
+
+        System.out.printf("TCP payload: %d bytes without compression, %d with it%n", plain, compressed);
+        assertThat(compressed).isBetween(1L, plain / 10);
+    }
+
+    /** The TCP payload of all connections between the sidecars, in both directions, from their start. */
+    private long bytesOf(List<Message> corpus, PeerEncoding encoding) throws Exception {
+        TunnelProxy between = new TunnelProxy();
+        start(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, between));
+        start(options(FOLLOWER, peerB, LEADER, peerA, nodeB, encoding, between));
+        running.add(between);
+        DataInputStream follower = read();
+        await().atMost(PATIENCE)
+                .until(() -> firstPeerOf(nodeA)
+                        .getAsJsonObject("lanes")
+                        .getAsJsonObject("msgapp")
+                        .get("attached")
+                        .getAsBoolean());
+
+        for (Message message : corpus) {
+            assertThat(post(Sidecars.frame(message)).statusCode()).isEqualTo(200);
+            assertThat(next(follower)).isEqualTo(message);
+        }
+
+        long bytes = between.bytes();
+        close();
+        running.clear();
+        return bytes;
+    }
+
+    private SidecarOptions options(
+            long member, URI own, long other, URI others, URI node, PeerEncoding encoding, TunnelProxy between) {
+        SidecarOptions usual = Sidecars.options(
+                new MemberId(member),
+                own,
+                new MemberId(other),
+                others,
+                node,
+                folder,
+                Optional.empty(),
+                Optional.empty());
+        return Sidecars.withLimits(
+                Sidecars.withForwardProxy(usual, between.url()),
+                Limits.OF_JVM.withPeerTimeout(PATIENCE).withEncoding(encoding));
+    }
+
+    private static List<Message> corpus() throws IOException {
+        List<Message> messages = new ArrayList<>();
+        try (InputStream stream = new ZstdInputStream(KubernetesCorpus.openCompressed());
+                FrameDecoder decoder =
+                        new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT, MemoryBudget.unlimited())) {
+            decoder.decode(ByteBuffer.wrap(stream.readAllBytes()), new FrameSink() {
+                @Override
+                public boolean message(Message message, int encodedBytes) {
+                    return messages.add(message);
+                }
+
+                @Override
+                public void linkHeartbeat() {}
+            });
+        }
+        return messages;
+    }
+}
