@@ -1828,7 +1828,7 @@ components:
                   type: [number, "null"]
     Status:
       type: object
-      required: [member, cluster, run, node, refused, refusedConnections, refusedPeerRequests, errors, peers]
+      required: [member, cluster, run, raft, node, refused, refusedConnections, refusedPeerRequests, errors, peers]
       additionalProperties: false
       properties:
         member:
@@ -1839,6 +1839,8 @@ components:
           $ref: "#/components/schemas/Removal"
         run:
           $ref: "#/components/schemas/Run"
+        raft:
+          $ref: "#/components/schemas/Raft"
         name:
           description: This member's name, if `--name` gives one.
           type: string
@@ -1900,6 +1902,256 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/PeerStatus"
+    Raft:
+      description: What the messages that pass show of Raft (docs/raft.md). What they do not show is absent. `state` to `followers` are about group 0.
+      type: object
+      required: [state, followers, unreachable, elections, outages]
+      additionalProperties: false
+      properties:
+        state:
+          type: string
+          enum: [unknown, led, quiet, leaderless]
+        leader:
+          description: Present in the state `led`.
+          $ref: "#/components/schemas/Id"
+        lastLeader:
+          description: The leader before, in the other states.
+          $ref: "#/components/schemas/Id"
+        silentSeconds:
+          description: The time since the last message of a leader, while there is none.
+          type: number
+          minimum: 0
+        term:
+          $ref: "#/components/schemas/Count"
+        commit:
+          $ref: "#/components/schemas/Count"
+        commitsPerSecond:
+          type: number
+          minimum: 0
+        quorum:
+          $ref: "#/components/schemas/RaftQuorum"
+        followers:
+          description: The sidecar of the leader sees all followers, and that of a follower only its own.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftFollower"
+        unreachable:
+          type: array
+          items:
+            $ref: "#/components/schemas/Id"
+        elections:
+          description: The newest 32 of all groups, the newest first.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftElection"
+        outages:
+          description: The newest first.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftOutage"
+        groups:
+          $ref: "#/components/schemas/RaftGroups"
+    RaftQuorum:
+      description: How many voters take part.
+      type: object
+      required: [voters, needed, connected, tolerates, assumed]
+      additionalProperties: false
+      properties:
+        voters:
+          $ref: "#/components/schemas/Count"
+        needed:
+          $ref: "#/components/schemas/Count"
+        connected:
+          $ref: "#/components/schemas/Count"
+        tolerates:
+          description: How many more voters may fail. Negative if so many are missing.
+          type: integer
+        assumed:
+          description: Whether it is only assumed that no member is a learner.
+          type: boolean
+    RaftFollower:
+      description: How far a follower is.
+      type: object
+      required: [member, responding]
+      additionalProperties: false
+      properties:
+        member:
+          $ref: "#/components/schemas/Id"
+        responding:
+          type: boolean
+        match:
+          $ref: "#/components/schemas/Count"
+        lagEntries:
+          description: Committed entries that it has not confirmed.
+          $ref: "#/components/schemas/Count"
+        lagSeconds:
+          description: The time since the first of these was committed.
+          type: number
+          minimum: 0
+    RaftElection:
+      description: All campaigns of a group until it has a leader again.
+      type: object
+      required: [group, started, transfer, term, campaigns, rounds, before]
+      additionalProperties: false
+      properties:
+        group:
+          $ref: "#/components/schemas/Decimal"
+        started:
+          type: string
+          format: date-time
+        ended:
+          type: string
+          format: date-time
+        initiator:
+          description: The first candidate. Absent if no request for a vote passed here.
+          $ref: "#/components/schemas/Id"
+        transfer:
+          description: Whether the leader had asked the initiator to take over.
+          type: boolean
+        previousLeader:
+          $ref: "#/components/schemas/Id"
+        silentSeconds:
+          description: How long the previous leader had been silent at the start.
+          type: number
+          minimum: 0
+        winner:
+          description: The previous leader, if the campaigns came to nothing.
+          $ref: "#/components/schemas/Id"
+        term:
+          $ref: "#/components/schemas/Count"
+        campaigns:
+          $ref: "#/components/schemas/Count"
+        rounds:
+          description: The last 4 campaigns.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftRound"
+        before:
+          description: The last 8 changes of links in the 10 s before.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftLinkChange"
+    RaftRound:
+      description: One candidate's requests for votes in one term, and the responses.
+      type: object
+      required: [candidate, term, preVote, granted, rejected, unanswered]
+      additionalProperties: false
+      properties:
+        candidate:
+          $ref: "#/components/schemas/Id"
+        term:
+          $ref: "#/components/schemas/Count"
+        preVote:
+          type: boolean
+        granted:
+          type: array
+          items:
+            $ref: "#/components/schemas/Id"
+        rejected:
+          type: array
+          items:
+            $ref: "#/components/schemas/Id"
+        unanswered:
+          type: array
+          items:
+            $ref: "#/components/schemas/Id"
+    RaftLinkChange:
+      description: A link has changed.
+      type: object
+      required: [time, from, to, change]
+      additionalProperties: false
+      properties:
+        time:
+          type: string
+          format: date-time
+        from:
+          $ref: "#/components/schemas/Id"
+        to:
+          $ref: "#/components/schemas/Id"
+        change:
+          type: string
+          enum: [down, up, slow]
+    RaftOutage:
+      description: A time in which a member was unreachable.
+      type: object
+      required: [member, from, started, interruptions]
+      additionalProperties: false
+      properties:
+        member:
+          $ref: "#/components/schemas/Id"
+        from:
+          description: The members that could not reach it.
+          type: array
+          items:
+            $ref: "#/components/schemas/Id"
+        started:
+          type: string
+          format: date-time
+        ended:
+          type: string
+          format: date-time
+        interruptions:
+          description: How often it was lost in quick succession.
+          $ref: "#/components/schemas/Count"
+        reason:
+          type: string
+    RaftGroups:
+      description: A summary of all groups. Absent while no group other than 0 is known.
+      type: object
+      required: [states, untrackedMessages, leaders, withoutLeader, mostLag]
+      additionalProperties: false
+      properties:
+        states:
+          description: How many groups are `led`, `quiet` and `leaderless`.
+          type: object
+          additionalProperties:
+            $ref: "#/components/schemas/Count"
+        untrackedMessages:
+          description: Messages that were not observed, because 20,000 groups were known already.
+          $ref: "#/components/schemas/Count"
+        leaders:
+          description: How many groups each member leads.
+          type: object
+          additionalProperties:
+            $ref: "#/components/schemas/Count"
+        withoutLeader:
+          description: The 10 that have been without one for longest.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftLeaderless"
+        mostLag:
+          description: The 10 followers that have lagged for longest, and for at least 1 s.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftLag"
+    RaftLeaderless:
+      description: A group without a leader.
+      type: object
+      required: [group, silentSeconds]
+      additionalProperties: false
+      properties:
+        group:
+          $ref: "#/components/schemas/Decimal"
+        lastLeader:
+          $ref: "#/components/schemas/Id"
+        silentSeconds:
+          type: number
+          minimum: 0
+    RaftLag:
+      description: A follower that lags in a group.
+      type: object
+      required: [group, member, lagEntries, lagSeconds]
+      additionalProperties: false
+      properties:
+        group:
+          $ref: "#/components/schemas/Decimal"
+        member:
+          $ref: "#/components/schemas/Id"
+        lagEntries:
+          $ref: "#/components/schemas/Count"
+        lagSeconds:
+          type: number
+          minimum: 0
     Removal:
       description: Present once a peer has reported that this member was removed from the cluster. The node must stop.
       type: object

@@ -11,6 +11,39 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus"
 
+      - alert: RafthttpNoLeader
+        expr: rafthttp_raft_groups{state="leaderless"} > 0
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} sees no leader in {{ $value }} Raft group(s)"
+
+      - alert: RafthttpNoFailureTolerated
+        expr: rafthttp_raft_tolerated_failures <= 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "As {{ $labels.instance }} sees it, the cluster has no voter to spare"
+
+      - alert: RafthttpFollowerLags
+        expr: rafthttp_raft_follower_lag_seconds > 5
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "Member {{ $labels.member }} is {{ $value | humanizeDuration }} behind its leader"
+
+      - alert: RafthttpElectionsFrequent
+        expr: >-
+          sum by (instance) (increase(rafthttp_raft_elections_total[15m]))
+          > 4 * (sum by (instance) (rafthttp_raft_groups) > 0)
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has seen more than 4 elections per group in 15 minutes"
+
       - alert: RafthttpNoMajority
         expr: >-
           sum by (instance, Local) (etcd_network_active_peers{job="rafthttp"}) + 1

@@ -18,6 +18,7 @@ import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.metrics.History;
 import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.admin.tap.Tap;
@@ -85,7 +86,10 @@ public final class Relay implements Service {
         folders = new Folders("the relay of cluster " + options.topology().cluster());
         safety =
                 new SafetyWatch(options.experiment(), options.topology().local().isEmpty(), log);
-        traffic = new Traffic(metrics::of, new Tap(watch.andThen(safety::saw)));
+        traffic = new Traffic(
+                metrics::of,
+                new Tap(watch.andThen(safety::saw)),
+                new RaftObserver(options.topology().local()));
         threads.setName("relay");
         threads.setDaemon(true);
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
@@ -101,6 +105,7 @@ public final class Relay implements Service {
         membership = read(names);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
+                traffic.raft(),
                 safety.metrics(RelayMetrics.of(
                         membership, traffic, proxies, options.limits().encoding())));
         history = metricsApi.history(SHOWN);

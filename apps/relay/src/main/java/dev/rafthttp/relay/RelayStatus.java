@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
@@ -39,6 +40,7 @@ final class RelayStatus {
             String form,
             Optional<MemberId> local,
             String run,
+            RaftStatus raft,
             List<MemberDocument> members,
             List<Removal> removed,
             long decodeErrors,
@@ -112,6 +114,7 @@ final class RelayStatus {
                 topology.local().isPresent() ? "uplink" : "alone",
                 topology.local(),
                 run,
+                traffic.raft().status(),
                 membership.all().stream()
                         .map(member -> MemberDocument.of(member, topology))
                         .toList(),

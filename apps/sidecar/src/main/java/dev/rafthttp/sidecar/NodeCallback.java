@@ -5,6 +5,7 @@ import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.NodeEvents;
@@ -24,12 +25,16 @@ public final class NodeCallback implements RaftCallback {
     private final RemovedMembers removed;
     private final NodeEvents events;
     private final Tap tap;
+    private final RaftObserver raft;
+    private final MemberId member;
     private final LongAdder errors;
     private final boolean unknownTypes;
 
     /**
      * @param node takes each message, with the peer that sent it
      * @param tap gets a copy of each message
+     * @param raft is shown each message, and slow links
+     * @param member the node's own ID
      * @param errors counts the exchanges with peers that an error of the JVM has ended
      * @param unknownTypes whether the node gets messages of unknown types
      */
@@ -38,6 +43,8 @@ public final class NodeCallback implements RaftCallback {
             RemovedMembers removed,
             NodeEvents events,
             Tap tap,
+            RaftObserver raft,
+            MemberId member,
             LongAdder errors,
             boolean unknownTypes) {
         this.unknownTypes = unknownTypes;
@@ -45,6 +52,8 @@ public final class NodeCallback implements RaftCallback {
         this.removed = removed;
         this.events = events;
         this.tap = tap;
+        this.raft = raft;
+        this.member = member;
         this.errors = errors;
     }
 
@@ -56,6 +65,7 @@ public final class NodeCallback implements RaftCallback {
     @Override
     public CompletionStage<Void> process(Message message, MemberId sender) {
         tap.saw(message);
+        raft.saw(0, sender.value(), member.value(), message);
         return node.apply(message, sender);
     }
 
@@ -77,6 +87,9 @@ public final class NodeCallback implements RaftCallback {
     @Override
     public void reportSlow(MemberId id, LinkStatus link) {
         events.slow(id, link);
+        if (link.slow()) {
+            raft.slow(member, id);
+        }
     }
 
     @Override

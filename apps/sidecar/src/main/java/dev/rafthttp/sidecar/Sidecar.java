@@ -15,6 +15,7 @@ import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.History;
 import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -71,6 +72,7 @@ public final class Sidecar implements Service {
     private final RemovedMembers removed = new RemovedMembers();
     private final SafetyWatch safety;
     private final Tap tap;
+    private final RaftObserver raft;
     private final PrometheusMetrics metrics = new PrometheusMetrics();
     private final EventsApi events;
     private final ReceivedSnapshots snapshotStore;
@@ -103,6 +105,7 @@ public final class Sidecar implements Service {
         EventLog log = new EventLog();
         safety = new SafetyWatch(options.experiment(), false, log);
         tap = new Tap(safety::saw);
+        raft = new RaftObserver(Optional.of(options.member()));
         NodeEvents told = new NodeEvents(log, options.member(), options.names());
         events = new EventsApi(log);
         LongAdder errors = new LongAdder();
@@ -113,6 +116,8 @@ public final class Sidecar implements Service {
                 removed,
                 told,
                 tap,
+                raft,
+                options.member(),
                 errors,
                 options.unknownTypes());
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
@@ -137,6 +142,7 @@ public final class Sidecar implements Service {
                 nodeFaults.map(made -> made.before(transport.streams())).orElse(transport.streams()),
                 told,
                 tap,
+                raft,
                 options.limits().heap().receiveBytes());
         link = options.callback()
                 .<NodeLink>map(url -> new CallbackPoster(url, options.token(), options.callbackCa(), inbox))
@@ -152,6 +158,7 @@ public final class Sidecar implements Service {
         drain = new Drain(transport, inbox, link, snapshots);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
+                raft,
                 safety.metrics(NodeMetrics.of(
                         inbox,
                         link,
@@ -171,6 +178,7 @@ public final class Sidecar implements Service {
                         inbox,
                         link,
                         outgoing,
+                        raft,
                         log,
                         options.names(),
                         transport::refusedConnections,
@@ -212,7 +220,8 @@ public final class Sidecar implements Service {
     private ListeningTransport transport(
             TransportConfig config, NodeCallback node, FileSnapshotStore files, SnapshotEvents progress) {
         ListeningTransport.Builder builder = ListeningTransport.builder(config, node)
-                .listeners(List.of(metrics.of(options.member()), node.metrics(), progress))
+                .listeners(
+                        List.of(metrics.of(options.member()), node.metrics(), raft.linksOf(options.member()), progress))
                 .snapshotReceiver(snapshotStore)
                 .snapshotUploads(files)
                 .receiveBytes(options.limits().heap().receiveBytes());

@@ -141,6 +141,8 @@ class MetricsTest extends SidecarFixture {
             Map<String, String> ofProcess = new TreeMap<>(exported);
             ofProcess.keySet().removeIf(name -> !name.startsWith("jvm_") && !name.startsWith("process_"));
             exported.keySet().removeAll(ofProcess.keySet());
+            // RaftMetricsTest compares these.
+            exported.keySet().removeAll(DocumentedMetrics.section("Raft").keySet());
 
             assertThat(String.join("\n", exported.values())).isEqualTo(String.join("\n", page.values()));
             assertThat(DocumentedMetrics.section("The process")).containsAllEntriesOf(ofProcess);

@@ -11,6 +11,8 @@ import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.metrics.History;
 import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.raft.RaftObserver;
+import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.raftpb.Message;
@@ -43,14 +45,16 @@ public final class ClusterDashboard implements AutoCloseable {
     private final EventLog.Buffer lanes = log.keepingAll();
     private final EventsApi events = new EventsApi(log);
     private final PrometheusMetrics counts = new PrometheusMetrics();
-    private final MetricsApi metrics = new MetricsApi(counts, List.of());
+    private final RaftObserver raft = new RaftObserver(Optional.empty());
+    private final MetricsApi metrics = new MetricsApi(counts, raft, List.of());
     private final History history = metrics.history(SHOWN);
     private final Tap tap = new Tap();
     private final Map<MemberId, RaftTransport> transports = new ConcurrentSkipListMap<>();
     private final ApiServer server;
 
     /** What {@code GET /v1/status} answers. */
-    private record Document(ClusterId cluster, String form, String run, List<OneTransport> transports) {}
+    private record Document(
+            ClusterId cluster, String form, String run, RaftStatus raft, List<OneTransport> transports) {}
 
     private record OneTransport(MemberId member, List<PeerDocument> peers) {}
 
@@ -75,7 +79,7 @@ public final class ClusterDashboard implements AutoCloseable {
     /** The listeners that a member's transport needs, so that the dashboard can show it. */
     public List<TransportListener> listeners(MemberId member) {
         TransportListener told = peer -> new Lanes(member, peer);
-        return List.of(counts.of(member), told);
+        return List.of(counts.of(member), raft.linksOf(member), told);
     }
 
     /** Shows a member from now on. A later transport of the same member replaces the earlier one. */
@@ -85,6 +89,7 @@ public final class ClusterDashboard implements AutoCloseable {
 
     /** A member sends a message. */
     public void sent(Message message) {
+        raft.saw(0, message.getFrom(), message.getTo(), message);
         tap.saw(message);
     }
 
@@ -101,6 +106,7 @@ public final class ClusterDashboard implements AutoCloseable {
                 cluster,
                 "process",
                 log.run(),
+                raft.status(),
                 transports.entrySet().stream()
                         .map(each -> new OneTransport(
                                 each.getKey(),

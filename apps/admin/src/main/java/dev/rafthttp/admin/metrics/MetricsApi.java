@@ -2,6 +2,8 @@ package dev.rafthttp.admin.metrics;
 
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.raft.RaftMetrics;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
@@ -43,10 +45,12 @@ public final class MetricsApi {
 
     /**
      * @param transports the metrics of all transports
+     * @param raft what the messages show
      * @param others what else there is to tell
      */
-    public MetricsApi(PrometheusMetrics transports, List<? extends Collector> others) {
+    public MetricsApi(PrometheusMetrics transports, RaftObserver raft, List<? extends Collector> others) {
         registry.register(transports);
+        registry.register(new RaftMetrics(raft));
         others.forEach(registry::register);
         registry.register(DroppedLogLines.metric());
         registry.register(Collectors.counter(
@@ -62,12 +66,12 @@ public final class MetricsApi {
     }
 
     /**
-     * A history of some of these metrics.
+     * A history of some of these metrics, and of those of Raft that the dashboard shows.
      *
      * @param names without {@code _total}, as the library has them
      */
     public History history(Set<String> names) {
-        return new History(() -> registry.scrape(names::contains));
+        return new History(() -> registry.scrape(name -> names.contains(name) || RaftMetrics.SHOWN.contains(name)));
     }
 
     /** Answers a request. */

@@ -420,6 +420,7 @@ public final class PostInspector {
             request.setAttribute(TAKEN, true);
             return null;
         }
+        traffic.raft().saw(0, from.value(), proxied.value(), message);
         new CountedMessage(counts, message).keepWith(request);
         return null;
     }

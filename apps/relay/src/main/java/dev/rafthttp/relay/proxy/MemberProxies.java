@@ -396,6 +396,7 @@ public final class MemberProxies implements AutoCloseable {
         private CompletionStage<Void> send(Message message, MemberId sender) {
             MemberProxy proxy = proxies.get(sender);
             if (proxy != null) {
+                traffic.raft().saw(0, sender.value(), proxied.value(), message);
                 return proxy.send(message);
             }
             traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
@@ -420,6 +421,9 @@ public final class MemberProxies implements AutoCloseable {
         @Override
         public void reportSlow(MemberId id, LinkStatus link) {
             events.slow(proxied, id, link);
+            if (link.slow()) {
+                traffic.raft().slow(proxied, id);
+            }
         }
 
         @Override

@@ -134,7 +134,8 @@ public final class MemberProxy implements AutoCloseable {
                 topology.forwardProxyTo(member.id()));
         Handler routed = new Router(paths, servlets, certified(forwarder));
         Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
-        Handler watched = new RefusalWatch(member.id(), paths, traffic::isKnown, events, guarded);
+        Handler watched = new RefusalWatch(
+                member.id(), paths, traffic::isKnown, events, sender -> heard(sender, traffic), guarded);
         Handler whole = new ErrorGuard(traffic::exchangeFailed, watched);
         this.frontend = new Frontend(
                 threads,
@@ -143,6 +144,13 @@ public final class MemberProxy implements AutoCloseable {
                 grace,
                 transport.tls().filter(files -> !config.isListenerPlain()),
                 limits.access());
+    }
+
+    /** A request in the name of a member behind an uplink only shows that its relay runs. */
+    private void heard(MemberId sender, Traffic traffic) {
+        if (topology.isDirect(sender)) {
+            traffic.raft().heard(sender);
+        }
     }
 
     private boolean mayBeMember(Request request) {

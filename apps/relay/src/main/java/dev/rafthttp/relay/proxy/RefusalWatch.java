@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
@@ -25,17 +26,26 @@ final class RefusalWatch extends Handler.Wrapper {
     private final PeerPaths paths;
     private final Predicate<MemberId> isKnown;
     private final RelayEvents events;
+    private final Consumer<MemberId> unserved;
 
     /**
      * @param frontend the member at whose frontend this is
      * @param isKnown which senders events may name, so that requests cannot make up any number of them
+     * @param unserved is told of a member that was refused because this frontend's member is unavailable
      */
-    RefusalWatch(MemberId frontend, PeerPaths paths, Predicate<MemberId> isKnown, RelayEvents events, Handler next) {
+    RefusalWatch(
+            MemberId frontend,
+            PeerPaths paths,
+            Predicate<MemberId> isKnown,
+            RelayEvents events,
+            Consumer<MemberId> unserved,
+            Handler next) {
         super(next);
         this.frontend = frontend;
         this.paths = paths;
         this.isKnown = isKnown;
         this.events = events;
+        this.unserved = unserved;
     }
 
     @Override
@@ -81,7 +91,11 @@ final class RefusalWatch extends Handler.Wrapper {
             if (HttpStatus.isClientError(getStatus()) || HttpStatus.isServerError(getStatus())) {
                 keep(content);
                 if (last) {
-                    events.requestRefused(frontend, sender(getRequest()), kind, getStatus(), text());
+                    Optional<MemberId> sender = sender(getRequest());
+                    events.requestRefused(frontend, sender, kind, getStatus(), text());
+                    if (HttpStatus.isServerError(getStatus())) {
+                        sender.ifPresent(unserved);
+                    }
                 }
             }
             super.write(last, content, callback);

@@ -3,6 +3,7 @@ package dev.rafthttp.relay.traffic;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
@@ -10,6 +11,7 @@ import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,25 +31,33 @@ public final class Traffic {
     private final DirectionCounts others = new DirectionCounts();
     private final LongAdder errors = new LongAdder();
     private final Tap tap;
+    private final RaftObserver raft;
     private final Function<MemberId, TransportListener> metrics;
 
     /** Counts what passes, and nothing else. */
     public Traffic() {
-        this(any -> TransportListener.NONE, new Tap());
+        this(any -> TransportListener.NONE, new Tap(), new RaftObserver(Optional.empty()));
     }
 
     /**
      * @param metrics receive everything that the transport that proxies a member counts
      * @param tap is shown each message once, when it has come from its sender
+     * @param raft is shown each message that is passed on, and the links
      */
-    public Traffic(Function<MemberId, TransportListener> metrics, Tap tap) {
+    public Traffic(Function<MemberId, TransportListener> metrics, Tap tap, RaftObserver raft) {
         this.metrics = metrics;
         this.tap = tap;
+        this.raft = raft;
     }
 
     /** Shows the messages to its readers. */
     public Tap tap() {
         return tap;
+    }
+
+    /** What the messages show of Raft. */
+    public RaftObserver raft() {
+        return raft;
     }
 
     /** From now on a member's messages are counted by themselves. */
@@ -101,7 +111,7 @@ public final class Traffic {
                 Traffic.this.exchangeFailed();
             }
         };
-        return List.of(counts, metrics.apply(proxied));
+        return List.of(counts, metrics.apply(proxied), raft.linksOf(proxied));
     }
 
     private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerListener {

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -17,6 +18,8 @@ public final class Outgoing {
     private final Peers peers;
     private final StreamControl streams;
     private final Tap tap;
+    private final RaftObserver raft;
+    private final MemberId member;
     private final MessageRules rules;
     private final UnsentMessages unsent;
     private final MemoryBudget posted;
@@ -26,13 +29,22 @@ public final class Outgoing {
      * @param member the node's own ID
      * @param events is told which messages are not sent
      * @param tap is shown the messages that are sent
+     * @param raft is also shown those that are dropped, because a campaign that reaches nobody tells the most
      * @param receiveBytes bytes of memory for everything that is received. Posts of the node may take half of it
      */
     public Outgoing(
-            MemberId member, Peers peers, StreamControl streams, NodeEvents events, Tap tap, long receiveBytes) {
+            MemberId member,
+            Peers peers,
+            StreamControl streams,
+            NodeEvents events,
+            Tap tap,
+            RaftObserver raft,
+            long receiveBytes) {
         this.peers = peers;
         this.streams = streams;
         this.tap = tap;
+        this.raft = raft;
+        this.member = member;
         this.rules = new MessageRules(member, peers::isRemoved, true);
         this.unsent = new UnsentMessages(events);
         this.posted = new MemoryBudget(receiveBytes).share("from the node");
@@ -63,6 +75,7 @@ public final class Outgoing {
      *     removed
      */
     boolean send(Message message) {
+        raft.saw(0, member.value(), message.getTo(), message);
         if (!streams.offer(message)) {
             return false;
         }

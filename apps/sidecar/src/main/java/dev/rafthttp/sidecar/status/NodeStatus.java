@@ -8,6 +8,8 @@ import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.admin.raft.RaftObserver;
+import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
@@ -24,6 +26,7 @@ public final class NodeStatus {
     private final NodeInbox inbox;
     private final NodeLink link;
     private final Outgoing outgoing;
+    private final RaftObserver raft;
     private final EventLog events;
     private final MemberNames names;
     private final Supplier<? extends Map<String, Long>> refusedConnections;
@@ -44,6 +47,7 @@ public final class NodeStatus {
             ClusterId cluster,
             Optional<RemovalStatus> removed,
             String run,
+            RaftStatus raft,
             Node node,
             Map<Integer, Long> refused,
             Map<String, Long> refusedConnections,
@@ -74,6 +78,7 @@ public final class NodeStatus {
             NodeInbox inbox,
             NodeLink link,
             Outgoing outgoing,
+            RaftObserver raft,
             EventLog events,
             MemberNames names,
             Supplier<? extends Map<String, Long>> refusedConnections,
@@ -86,6 +91,7 @@ public final class NodeStatus {
         this.transport = transport;
         this.inbox = inbox;
         this.link = link;
+        this.raft = raft;
         this.events = events;
         this.names = names;
     }
@@ -103,6 +109,7 @@ public final class NodeStatus {
                 status.cluster(),
                 status.removed(),
                 events.run(),
+                raft.status(),
                 node(),
                 refused,
                 refusedConnections.get(),

@@ -11,6 +11,7 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.admin.http.RequestBody;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.NodePeer;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.server.Components;
@@ -144,6 +146,6 @@ public class PostedMessagesFuzzTest {
                 1);
         StreamControl streams = Doing.as(StreamControl.class, (method, given) -> OFFERED.add((Message) given[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
-        return new Outgoing(NODE, peers, streams, events, new Tap(), 64 << 20);
+        return new Outgoing(NODE, peers, streams, events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
     }
 }

@@ -13,6 +13,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -86,7 +87,8 @@ class SnapshotsApiIT {
                 List.of(new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH)),
                 folder,
                 2);
-        Outgoing outgoing = new Outgoing(A, peers, doing(StreamControl.class), events, new Tap(), 64 << 20);
+        Outgoing outgoing = new Outgoing(
+                A, peers, doing(StreamControl.class), events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
         FileSnapshotStore files = new FileSnapshotStore(folder.resolve("databases"));
         api = new SnapshotsApi(
                 transport,

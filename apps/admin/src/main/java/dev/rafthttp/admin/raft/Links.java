@@ -1,0 +1,221 @@
+package dev.rafthttp.admin.raft;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.admin.raft.RaftStatus.LinkChange;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.StreamType;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the links of this process's transports, and concludes which members are unreachable. A relay closes both halves of a
+ * stream together, so one member that stops takes down links to all others too. Those others are not blamed.
+ *
+ * <p>Any thread. Guarded by its own lock, under which no other is taken.
+ */
+final class Links {
+
+    /** A member without links asks for its streams more often than that. */
+    private static final long HEARD_FOR = TimeUnit.SECONDS.toNanos(3);
+
+    /** How far an election looks back, and at how many changes. */
+    private static final long RECENT = TimeUnit.SECONDS.toNanos(10);
+
+    private static final int MAX_CHANGES = 8;
+
+    private final Optional<MemberId> self;
+    private final LongSupplier clock;
+    private final List<Link> links = new ArrayList<>();
+    private final Map<MemberId, Long> heardAt = new HashMap<>();
+    private final Deque<Change> changes = new ArrayDeque<>();
+    private final Outages outages = new Outages();
+
+    private record Change(long at, LinkChange change) {}
+
+    /** The members at one moment. */
+    record View(Set<MemberId> members, Set<MemberId> unreachable) {
+
+        boolean isReachable(MemberId member) {
+            return members.contains(member) && !unreachable.contains(member);
+        }
+    }
+
+    /** @param self the member beside this process, if there is one */
+    Links(Optional<MemberId> self, LongSupplier clock) {
+        this.self = self;
+        this.clock = clock;
+    }
+
+    PeerListener listener(MemberId from, MemberId to) {
+        return new Link(from, to);
+    }
+
+    /** A member has asked for a stream. So it runs, even if no other member does and it has no link. */
+    synchronized void heard(MemberId member) {
+        if (links.stream().anyMatch(link -> link.to.equals(member))) {
+            long now = clock.getAsLong();
+            Long before = heardAt.put(member, now);
+            if (before == null || now - before >= HEARD_FOR) {
+                evaluate();
+            }
+        }
+    }
+
+    synchronized void changed(MemberId from, MemberId to, String change) {
+        changes.addLast(new Change(clock.getAsLong(), new LinkChange(Instant.now(), from, to, change)));
+        if (changes.size() > MAX_CHANGES) {
+            changes.removeFirst();
+        }
+    }
+
+    /** The oldest first. */
+    synchronized List<LinkChange> recentChanges() {
+        long now = clock.getAsLong();
+        return changes.stream()
+                .filter(each -> now - each.at() < RECENT)
+                .map(Change::change)
+                .toList();
+    }
+
+    synchronized List<RaftStatus.Outage> outages() {
+        return outages.status(clock.getAsLong());
+    }
+
+    /** Decides who is unreachable now, and updates the outages. */
+    synchronized View evaluate() {
+        long now = clock.getAsLong();
+        Map<MemberId, List<Link>> inbound = new TreeMap<>();
+        self.ifPresent(member -> inbound.put(member, new ArrayList<>()));
+        for (Link link : links) {
+            inbound.computeIfAbsent(link.from, any -> new ArrayList<>());
+            inbound.computeIfAbsent(link.to, any -> new ArrayList<>()).add(link);
+        }
+        heardAt.keySet().retainAll(inbound.keySet());
+        Set<MemberId> unreachable = new TreeSet<>();
+        inbound.forEach((member, to) -> {
+            if (!isReachable(member, to, now)) {
+                unreachable.add(member);
+            }
+        });
+        // Without the member beside it, a relay has no stream to any other.
+        self.filter(unreachable::contains).ifPresent(member -> unreachable.retainAll(Set.of(member)));
+
+        Map<MemberId, Outages.Loss> losses = new HashMap<>();
+        inbound.forEach((member, to) -> {
+            boolean isTotal = unreachable.contains(member);
+            List<Link> down = to.stream()
+                    .filter(link -> !link.isActive && (isTotal || !unreachable.contains(link.from)))
+                    .toList();
+            if (!down.isEmpty()) {
+                losses.put(member, loss(down, isTotal));
+            }
+        });
+        outages.update(losses, unreachable, now);
+        return new View(inbound.keySet(), unreachable);
+    }
+
+    private boolean isReachable(MemberId member, List<Link> to, long now) {
+        Long heard = heardAt.get(member);
+        return to.stream().anyMatch(link -> link.isActive)
+                || (heard != null && now - heard < HEARD_FOR)
+                || (self.equals(Optional.of(member)) && to.stream().noneMatch(link -> link.hasFailedDial));
+    }
+
+    private static Outages.Loss loss(List<Link> down, boolean isTotal) {
+        Link telling =
+                down.stream().filter(link -> link.hasFailedDial).findFirst().orElse(down.get(0));
+        return new Outages.Loss(
+                down.stream().map(link -> link.from).toList(),
+                isTotal && down.stream().anyMatch(link -> link.wasActive),
+                telling.failure);
+    }
+
+    /** The link of one transport to one peer. */
+    private final class Link implements PeerListener {
+
+        private final MemberId from;
+        private final MemberId to;
+        private boolean isActive;
+        private boolean wasActive;
+        private boolean hasFailedDial;
+        private @Nullable String failure;
+
+        Link(MemberId from, MemberId to) {
+            this.from = from;
+            this.to = to;
+        }
+
+        @Override
+        public void started(Supplier<PeerStatus> status) {
+            // A remote is no member.
+            if (!status.get().remote()) {
+                synchronized (Links.this) {
+                    links.add(this);
+                    evaluate();
+                }
+            }
+        }
+
+        @Override
+        public void closed() {
+            synchronized (Links.this) {
+                links.remove(this);
+                evaluate();
+            }
+        }
+
+        @Override
+        public void active(boolean active) {
+            synchronized (Links.this) {
+                isActive = active;
+                if (active) {
+                    wasActive = true;
+                    failure = null;
+                    links.stream().filter(link -> link.to.equals(to)).forEach(link -> link.hasFailedDial = false);
+                    hasFailedDial = false;
+                } else {
+                    heardAt.remove(to);
+                }
+                changed(from, to, active ? "up" : "down");
+                evaluate();
+            }
+        }
+
+        @Override
+        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+            synchronized (Links.this) {
+                if (!isActive && !hasFailedDial && !(cause instanceof Reopening)) {
+                    failure = cause.getMessage();
+                }
+            }
+        }
+
+        @Override
+        public void dialFailed(StreamType type, RaftTransportException cause) {
+            synchronized (Links.this) {
+                failure = cause.getMessage();
+                if (!isActive && !hasFailedDial) {
+                    hasFailedDial = true;
+                    evaluate();
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,323 @@
+package dev.rafthttp.admin.raft;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.raft.RaftStatus.Follower;
+import dev.rafthttp.admin.raft.RaftStatus.State;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the messages show of one Raft group. A member has at most one replica of a group, so replicas go by the IDs of their members.
+ * Times are nanoseconds since the start of the observer.
+ *
+ * <p>Any thread. Guarded by its own lock. Only a new follower, a follower's first lag and an election allocate.
+ */
+final class ObservedGroup {
+
+    /** Far more than any Raft group has. */
+    static final int MAX_MEMBERS = 64;
+
+    /** The usual election timeout. A leader that was heard within it still leads, whoever campaigns. */
+    private static final long LEASE = TimeUnit.SECONDS.toNanos(1);
+
+    /** Several heartbeats or campaigns of any library. What has not been repeated for so long has ended. */
+    private static final long STALE = TimeUnit.SECONDS.toNanos(10);
+
+    /** The commit rate is that of the last one or two such intervals. */
+    private static final long RATE_INTERVAL = TimeUnit.SECONDS.toNanos(2);
+
+    // WIRE: the context of a MsgVote that follows a MsgTimeoutNow.
+    private static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
+
+    private static final Progress[] NO_FOLLOWERS = {};
+
+    private final long id;
+    private final Timeline timeline;
+    private long seenAt;
+
+    private @Nullable MemberId leader;
+    private long leaderTerm;
+    private long leaderHeardAt;
+    private boolean steppedDown;
+    private Progress[] followers = NO_FOLLOWERS;
+
+    private long commit;
+    private long committedAt;
+    private long olderCommit;
+    private long olderCommitAt;
+    private long newerCommit;
+    private long newerCommitAt;
+
+    /** Kept for a while after its end, for late votes. */
+    private @Nullable ObservedElection election;
+
+    private boolean isElecting;
+    private long candidate;
+    private long campaignedAt;
+
+    /** The highest term of this election, or 0. */
+    private long electionTerm;
+
+    /**
+     * The group at one moment.
+     *
+     * @param leader the last one, whatever the state
+     */
+    record View(
+            long id,
+            State state,
+            Optional<MemberId> leader,
+            double silentSeconds,
+            long term,
+            long commit,
+            double commitsPerSecond,
+            List<Follower> followers) {}
+
+    ObservedGroup(long id, Timeline timeline, long now) {
+        this.id = id;
+        this.timeline = timeline;
+        this.seenAt = now;
+        this.leaderHeardAt = now;
+    }
+
+    long id() {
+        return id;
+    }
+
+    synchronized long seenAt() {
+        return seenAt;
+    }
+
+    /** Whether a message tells anything. A member also forwards the other types for others, and they have no term. */
+    static boolean isTelling(Message message) {
+        // No Raft gets to 2^63.
+        return message.getTerm() > 0
+                && (message.getCommit() | message.getIndex()) >= 0
+                && switch (message.getType()) {
+                    case MsgApp, MsgHeartbeat, MsgAppResp, MsgHeartbeatResp -> true;
+                    case MsgVote, MsgPreVote, MsgVoteResp, MsgPreVoteResp -> true;
+                    default -> false;
+                };
+    }
+
+    /** Takes a message that {@linkplain #isTelling is telling}. */
+    synchronized void saw(long from, long to, Message message, long now) {
+        seenAt = now;
+        switch (message.getType()) {
+            case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
+            case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message, now);
+            case MsgVote, MsgPreVote -> fromCandidate(from, to, message, now);
+            default -> fromVoter(from, to, message);
+        }
+    }
+
+    private boolean isLeader(long member) {
+        return leader != null && leader.value() == member;
+    }
+
+    private void fromLeader(long from, long to, Message message, long now) {
+        if (message.getTerm() < leaderTerm) {
+            return;
+        }
+        if (message.getTerm() > leaderTerm || !isLeader(from)) {
+            leaderChanged(new MemberId(from), message.getTerm(), now);
+        } else if (election != null && now - campaignedAt > STALE) {
+            leaderStays();
+            election = null;
+        }
+        leaderHeardAt = now;
+        steppedDown = false;
+        committed(message.getCommit(), now);
+        Progress follower = follower(to);
+        if (follower == null) {
+            follower = addFollower(to);
+        }
+        follower.addressed(now);
+        if (message.getType() == MessageType.MsgHeartbeat) {
+            follower.heartbeat(message.getCommit());
+        }
+    }
+
+    private void leaderChanged(MemberId next, long term, long now) {
+        if (!isElecting && leader != null) {
+            beginElection(now);
+        }
+        if (isElecting && election != null) {
+            election.end(next, term);
+            timeline.won();
+        }
+        isElecting = false;
+        electionTerm = 0;
+        leader = next;
+        leaderTerm = term;
+        followers = Arrays.stream(followers)
+                .filter(follower -> !follower.member().equals(next))
+                .toArray(Progress[]::new);
+        for (Progress follower : followers) {
+            follower.leaderChanged(commit);
+        }
+    }
+
+    /** The campaigns have come to nothing. */
+    private void leaderStays() {
+        if (isElecting && election != null && leader != null) {
+            election.end(leader, leaderTerm);
+            isElecting = false;
+            electionTerm = 0;
+        }
+    }
+
+    private void beginElection(long now) {
+        election = timeline.begin(id, leader, now - leaderHeardAt);
+        isElecting = true;
+        campaignedAt = now;
+    }
+
+    private void committed(long index, long now) {
+        if (index > commit) {
+            if (commit == 0) {
+                olderCommit = newerCommit = index;
+                olderCommitAt = newerCommitAt = now;
+            }
+            commit = index;
+            committedAt = now;
+            for (Progress follower : followers) {
+                follower.committed(commit, now);
+            }
+        }
+        if (now - newerCommitAt >= RATE_INTERVAL) {
+            olderCommit = newerCommit;
+            olderCommitAt = newerCommitAt;
+            newerCommit = commit;
+            newerCommitAt = now;
+        }
+    }
+
+    private @Nullable Progress follower(long member) {
+        for (Progress follower : followers) {
+            if (follower.member().value() == member) {
+                return follower;
+            }
+        }
+        return null;
+    }
+
+    /** At the limit, it takes the place of the follower to which no leader has sent for longest. */
+    private Progress addFollower(long member) {
+        Progress added = new Progress(new MemberId(member));
+        if (followers.length == MAX_MEMBERS) {
+            Arrays.sort(
+                    followers, Comparator.comparingLong(Progress::addressedAt).reversed());
+        } else {
+            followers = Arrays.copyOf(followers, followers.length + 1);
+        }
+        followers[followers.length - 1] = added;
+        return added;
+    }
+
+    private void fromFollower(long from, long to, Message message, long now) {
+        if (message.getTerm() < leaderTerm && now - leaderHeardAt > STALE) {
+            // An older term has followers, and the newer one has no leader: the group was made anew, or restored from a
+            // backup.
+            leader = null;
+            leaderTerm = 0;
+            commit = 0;
+            followers = NO_FOLLOWERS;
+        }
+        steppedDown |= message.getTerm() > leaderTerm && isLeader(from);
+        Progress follower = follower(from);
+        if (follower == null || message.getTerm() != leaderTerm || !isLeader(to)) {
+            return;
+        }
+        if (from == candidate && leaderHeardAt >= campaignedAt && electionTerm == 0) {
+            leaderStays();
+        }
+        follower.responded();
+        if (message.getType() == MessageType.MsgHeartbeatResp) {
+            follower.heartbeatConfirmed();
+        } else if (!message.getReject()) {
+            follower.matched(message.getIndex());
+        }
+        follower.committed(commit, committedAt);
+    }
+
+    private void fromCandidate(long from, long to, Message message, long now) {
+        boolean preVote = message.getType() == MessageType.MsgPreVote;
+        if (message.getTerm() > leaderTerm) {
+            if (!isElecting) {
+                beginElection(now);
+            }
+            candidate = from;
+            campaignedAt = now;
+            steppedDown |= isLeader(from);
+            // WIRE: a pre-vote names the term after its sender's.
+            long term = preVote ? message.getTerm() - 1 : message.getTerm();
+            electionTerm = term > leaderTerm ? Math.max(electionTerm, term) : electionTerm;
+        } else if (isElecting) {
+            return;
+        }
+        if (election != null) {
+            election.asked(
+                    new MemberId(from),
+                    new MemberId(to),
+                    message.getTerm(),
+                    preVote,
+                    message.getContext().equals(TRANSFER));
+        }
+    }
+
+    private void fromVoter(long from, long to, Message message) {
+        boolean preVote = message.getType() == MessageType.MsgPreVoteResp;
+        steppedDown |= !preVote && message.getTerm() > leaderTerm && isLeader(from);
+        if (election != null) {
+            election.voted(new MemberId(to), new MemberId(from), message.getTerm(), preVote, message.getReject());
+        }
+    }
+
+    synchronized View view(Links.View links, long now) {
+        State state = state(links, now);
+        List<Follower> shown = new ArrayList<>(followers.length);
+        for (Progress follower : followers) {
+            // A replica to which the leader no longer sends has left the group.
+            if (links.members().contains(follower.member())
+                    && (id == 0 || leaderHeardAt - follower.addressedAt() < STALE)) {
+                shown.add(follower.status(commit, links.isReachable(follower.member()), now));
+            }
+        }
+        shown.sort(Comparator.comparing(Follower::member));
+        double rate = now - committedAt > 2 * RATE_INTERVAL
+                ? 0
+                : (commit - olderCommit) * 1e9 / Math.max(RATE_INTERVAL, now - olderCommitAt);
+        return new View(
+                id,
+                state,
+                Optional.ofNullable(leader),
+                RaftStatus.seconds(Math.max(0, now - leaderHeardAt)),
+                state == State.LED ? leaderTerm : Math.max(leaderTerm, electionTerm),
+                commit,
+                Math.round(rate * 10) / 10.0,
+                shown);
+    }
+
+    private State state(Links.View links, long now) {
+        // Election timeouts are random, up to twice their minimum.
+        boolean isCampaigning = isElecting && now - campaignedAt < 3 * STALE;
+        if (leader == null) {
+            return isCampaigning ? State.LEADERLESS : isElecting ? State.QUIET : State.UNKNOWN;
+        }
+        long silence = now - leaderHeardAt;
+        boolean isMissed = !links.isReachable(leader) || (isCampaigning && campaignedAt > leaderHeardAt);
+        if ((steppedDown && isCampaigning) || (silence > LEASE && isMissed)) {
+            return State.LEADERLESS;
+        }
+        return silence > STALE || steppedDown ? State.QUIET : State.LED;
+    }
+}

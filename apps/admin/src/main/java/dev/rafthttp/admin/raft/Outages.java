@@ -1,0 +1,128 @@
+package dev.rafthttp.admin.raft;
+
+import dev.rafthttp.MemberId;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the many events of links into one outage per member that was lost. Guarded by the lock of {@link Links}. */
+final class Outages {
+
+    private static final int MAX_OUTAGES = 32;
+
+    /** The links of a member that starts or stops change one by one, within this time. Single links that are down for less are no outage. */
+    private static final long SETTLING = TimeUnit.SECONDS.toNanos(3);
+
+    /** A member that is lost again so soon continues its last outage. */
+    private static final long SAME_OUTAGE = TimeUnit.SECONDS.toNanos(5);
+
+    /** The newest first. */
+    private final Deque<Outage> past = new ArrayDeque<>();
+
+    private final Map<MemberId, Outage> open = new HashMap<>();
+
+    /**
+     * Links to a member are down.
+     *
+     * @param isCertain whether all are, and the member was reachable before
+     */
+    record Loss(
+            List<MemberId> from,
+            boolean isCertain,
+            @Nullable String reason) {}
+
+    private static final class Outage {
+        private final MemberId member;
+        private final Set<MemberId> from = new TreeSet<>();
+        private final Instant started = Instant.now();
+        private final long startedAt;
+        private @Nullable Instant ended;
+        private long endedAt;
+        private int interruptions = 1;
+        private boolean isCertain;
+        private @Nullable String reason;
+
+        Outage(MemberId member, long now) {
+            this.member = member;
+            this.startedAt = now;
+        }
+
+        boolean isShown(long now) {
+            return isCertain || ended != null || now - startedAt >= SETTLING;
+        }
+    }
+
+    /** @param losses by the member that is not reached; all other outages end */
+    void update(Map<MemberId, Loss> losses, Set<MemberId> unreachable, long now) {
+        for (Outage outage : List.copyOf(open.values())) {
+            if (!losses.containsKey(outage.member)) {
+                end(outage, unreachable, now);
+            }
+        }
+        losses.forEach((member, loss) -> {
+            Outage outage = open.computeIfAbsent(member, any -> new Outage(member, now));
+            if (loss.isCertain() && !outage.isCertain) {
+                outage = continued(outage, now);
+                outage.isCertain = true;
+                open.put(member, outage);
+            }
+            if (outage.from.size() < ObservedGroup.MAX_MEMBERS) {
+                outage.from.addAll(loss.from());
+            }
+            outage.reason = loss.reason() == null ? outage.reason : loss.reason();
+        });
+    }
+
+    /** The member's last outage, reopened, if that has only just ended; otherwise the new one. */
+    private Outage continued(Outage next, long now) {
+        for (Outage last : List.copyOf(past)) {
+            if (last.member.equals(next.member) && now - last.endedAt < SAME_OUTAGE) {
+                past.remove(last);
+                last.ended = null;
+                last.interruptions++;
+                return last;
+            }
+        }
+        return next;
+    }
+
+    private void end(Outage outage, Set<MemberId> unreachable, long now) {
+        open.remove(outage.member);
+        // It has turned out that the other ends were lost, and not this member.
+        boolean wasBlamedWrongly = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
+        if (outage.isShown(now) && !wasBlamedWrongly) {
+            outage.ended = Instant.now();
+            outage.endedAt = now;
+            past.addFirst(outage);
+            if (past.size() > MAX_OUTAGES) {
+                past.removeLast();
+            }
+        }
+    }
+
+    /** The newest first. */
+    List<RaftStatus.Outage> status(long now) {
+        return Stream.concat(open.values().stream(), past.stream())
+                .filter(outage -> outage.isShown(now))
+                .sorted(Comparator.comparingLong((Outage outage) -> outage.startedAt)
+                        .reversed())
+                .map(outage -> new RaftStatus.Outage(
+                        outage.member,
+                        List.copyOf(outage.from),
+                        outage.started,
+                        Optional.ofNullable(outage.ended),
+                        outage.interruptions,
+                        Optional.ofNullable(outage.reason)))
+                .toList();
+    }
+}

@@ -1,0 +1,106 @@
+package dev.rafthttp.admin.raft;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.raft.RaftStatus.Follower;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Tells Prometheus what a {@link RaftObserver} knows, from one look at all groups per scrape. What is not known has no series. */
+public final class RaftMetrics implements MultiCollector {
+
+    private static final String COMMIT = "rafthttp_raft_commit_index";
+    private static final String LAG = "rafthttp_raft_follower_lag_entries";
+
+    /** The metrics whose history the dashboard shows. */
+    public static final Set<String> SHOWN = Set.of(COMMIT, LAG);
+
+    private static final String MEMBER = "member";
+
+    private final RaftObserver observer;
+
+    public RaftMetrics(RaftObserver observer) {
+        this.observer = observer;
+    }
+
+    @Override
+    public MetricSnapshots collect() {
+        RaftObserver.Totals totals = observer.totals();
+        ObservedGroup.View single = totals.single();
+        return MetricSnapshots.of(
+                gauge("rafthttp_raft_term", "The term of group 0", positive(single.term())),
+                gauge(COMMIT, "The commit index of group 0", positive(single.commit())),
+                gauge(
+                        "rafthttp_raft_tolerated_failures",
+                        "How many more voters of group 0 may fail; negative if there is no quorum",
+                        totals.quorum().map(RaftStatus.Quorum::tolerates)),
+                gauge(
+                        "rafthttp_raft_groups",
+                        "Groups that are `led`, `quiet` or `leaderless`",
+                        totals.states(),
+                        state -> Labels.of("state", state.label())),
+                byMember("rafthttp_raft_leaders", "Groups that the member leads", totals.leaders()),
+                byMember(
+                        "rafthttp_raft_follower_match_index",
+                        "The last entry of group 0 that the follower has confirmed",
+                        highest(single.followers(), Follower::match)),
+                byMember(
+                        LAG,
+                        "Committed entries that the follower has not confirmed; the most of any group",
+                        highest(totals.followers(), Follower::lagEntries)),
+                byMember(
+                        "rafthttp_raft_follower_lag_seconds",
+                        "The time since the first of these entries was committed; the most of any group",
+                        highest(totals.followers(), Follower::lagSeconds)),
+                CounterSnapshot.builder()
+                        .name("rafthttp_raft_elections")
+                        .help("Elections that a member has won, in all groups")
+                        .dataPoint(CounterDataPointSnapshot.builder()
+                                .value((double) totals.elections())
+                                .build())
+                        .build());
+    }
+
+    private static Optional<Long> positive(long value) {
+        return Optional.of(value).filter(any -> value > 0);
+    }
+
+    private static Map<MemberId, Double> highest(
+            List<Follower> followers, Function<Follower, Optional<? extends Number>> value) {
+        Map<MemberId, Double> highest = new HashMap<>();
+        for (Follower follower : followers) {
+            value.apply(follower).ifPresent(known -> highest.merge(follower.member(), known.doubleValue(), Math::max));
+        }
+        return highest;
+    }
+
+    private static GaugeSnapshot gauge(String name, String help, Optional<? extends Number> value) {
+        Map<Labels, Number> values = new HashMap<>();
+        value.ifPresent(known -> values.put(Labels.EMPTY, known));
+        return gauge(name, help, values, Function.identity());
+    }
+
+    private static GaugeSnapshot byMember(String name, String help, Map<MemberId, ? extends Number> values) {
+        return gauge(name, help, values, member -> Labels.of(MEMBER, member.toString()));
+    }
+
+    private static <K> GaugeSnapshot gauge(
+            String name, String help, Map<K, ? extends Number> values, Function<K, Labels> labels) {
+        GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
+        values.forEach((key, value) -> gauge.dataPoint(GaugeDataPointSnapshot.builder()
+                .labels(labels.apply(key))
+                .value(value.doubleValue())
+                .build()));
+        return gauge.build();
+    }
+}

@@ -1,0 +1,222 @@
+package dev.rafthttp.admin.raft;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.raft.RaftStatus.Follower;
+import dev.rafthttp.admin.raft.RaftStatus.Lag;
+import dev.rafthttp.admin.raft.RaftStatus.Leaderless;
+import dev.rafthttp.admin.raft.RaftStatus.State;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.TransportListener;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+
+/**
+ * Infers the state of Raft from the messages that pass and from the links that carry them (docs/adr/0051). It only observes:
+ * nothing that it concludes changes what happens to a message.
+ *
+ * <p>Any thread. It has no thread or timer: whatever depends on the time is computed when somebody asks. {@link #saw} takes the
+ * lock of one group, and allocates nothing for a heartbeat or an append. Locks are taken in the order table, group, and then one of
+ * links, timeline and election.
+ */
+public final class RaftObserver {
+
+    /** A group without a message for so long has been deleted, has moved away, or sleeps. */
+    private static final long FORGOTTEN_AFTER = TimeUnit.MINUTES.toNanos(5);
+
+    /** The length of the lists of groups. */
+    private static final int TOP = 10;
+
+    /** A healthy follower is behind for moments, whenever the others confirm first. */
+    private static final double NOTABLE_LAG_SECONDS = 1;
+
+    private final LongSupplier clock;
+    private final Links links;
+    private final Timeline timeline;
+    private final ObservedGroup single;
+    private final GroupTable groups = new GroupTable();
+    private final LongAdder untracked = new LongAdder();
+    private volatile Optional<Set<MemberId>> learners = Optional.empty();
+
+    /** @param self the member beside this process; empty if the process stands between all members */
+    public RaftObserver(Optional<MemberId> self) {
+        this(self, System::nanoTime);
+    }
+
+    RaftObserver(Optional<MemberId> self, LongSupplier nanoTime) {
+        long start = nanoTime.getAsLong();
+        clock = () -> nanoTime.getAsLong() - start;
+        links = new Links(self, clock);
+        timeline = new Timeline(links);
+        single = new ObservedGroup(0, timeline, 0);
+    }
+
+    /**
+     * Takes a message that passes. Does not block.
+     *
+     * @param from the ID of the member that sends it, which in groups other than 0 need not be the message's {@code from}
+     * @param to the ID of the member that it goes to
+     */
+    public void saw(long group, long from, long to, Message message) {
+        if (from == 0 || to == 0 || !ObservedGroup.isTelling(message)) {
+            return;
+        }
+        long now = clock.getAsLong();
+        ObservedGroup observed = group == 0 ? single : groups.find(group);
+        if (observed == null && !groups.isFull()) {
+            observed = groups.add(new ObservedGroup(group, timeline, now));
+        }
+        if (observed == null) {
+            untracked.increment();
+        } else {
+            observed.saw(from, to, message, now);
+        }
+    }
+
+    /** The listener for the transport of a member. Its peers are the members that the observer knows. */
+    public TransportListener linksOf(MemberId member) {
+        return peer -> links.listener(member, peer);
+    }
+
+    /** The link from one member to another has become slow. */
+    public void slow(MemberId from, MemberId to) {
+        links.changed(from, to, "slow");
+    }
+
+    /** A request of a member has arrived, so it runs even if it has no link. */
+    public void heard(MemberId member) {
+        links.heard(member);
+    }
+
+    /** Names the members that do not vote in group 0, which messages do not show. Until then, all are assumed to vote. */
+    public void learners(Set<MemberId> members) {
+        learners = Optional.of(Set.copyOf(members));
+    }
+
+    /** Everything that is known now. Takes time in proportion to the number of groups. */
+    public RaftStatus status() {
+        Links.View members = links.evaluate();
+        List<ObservedGroup.View> all = views(members);
+        ObservedGroup.View group = all.get(0);
+        boolean isLed = group.state() == State.LED;
+        boolean isKnown = group.state() != State.UNKNOWN;
+        boolean hasCommit = group.commit() > 0;
+        return new RaftStatus(
+                group.state(),
+                group.leader().filter(any -> isLed),
+                group.leader().filter(any -> !isLed),
+                Optional.of(group.silentSeconds()).filter(any -> isKnown && !isLed),
+                Optional.of(group.term()).filter(term -> term > 0),
+                Optional.of(group.commit()).filter(any -> hasCommit),
+                Optional.of(group.commitsPerSecond()).filter(any -> hasCommit),
+                isKnown ? Optional.of(quorum(group, members)) : Optional.empty(),
+                group.followers(),
+                List.copyOf(members.unreachable()),
+                timeline.status(),
+                links.outages(),
+                all.size() > 1 ? Optional.of(summary(all, members)) : Optional.empty());
+    }
+
+    /** All groups, beginning with group 0. Forgets those that are over. */
+    private List<ObservedGroup.View> views(Links.View members) {
+        long now = clock.getAsLong();
+        groups.removeIf(group -> now - group.seenAt() > FORGOTTEN_AFTER);
+        List<ObservedGroup> all = groups.all();
+        all.add(0, single);
+        return all.stream().map(group -> group.view(members, now)).toList();
+    }
+
+    private RaftStatus.Quorum quorum(ObservedGroup.View group, Links.View members) {
+        Optional<Set<MemberId>> known = learners;
+        Set<MemberId> voters = new TreeSet<>(members.members());
+        known.ifPresent(voters::removeAll);
+        Set<MemberId> connected = new TreeSet<>(voters);
+        connected.removeAll(members.unreachable());
+        if (group.state() == State.LED) {
+            group.followers().stream()
+                    .filter(follower -> !follower.responding())
+                    .map(Follower::member)
+                    .forEach(connected::remove);
+        }
+        int needed = voters.size() / 2 + 1;
+        return new RaftStatus.Quorum(
+                voters.size(), needed, connected.size(), connected.size() - needed, known.isEmpty());
+    }
+
+    private RaftStatus.Groups summary(List<ObservedGroup.View> all, Links.View members) {
+        return new RaftStatus.Groups(
+                states(all),
+                untracked.sum(),
+                leaders(all, members),
+                all.stream()
+                        .filter(group -> group.state() == State.LEADERLESS)
+                        .sorted(Comparator.comparingDouble(ObservedGroup.View::silentSeconds)
+                                .reversed())
+                        .limit(TOP)
+                        .map(group -> new Leaderless(
+                                Long.toUnsignedString(group.id()), group.leader(), group.silentSeconds()))
+                        .toList(),
+                all.stream()
+                        .flatMap(group -> group.followers().stream()
+                                .filter(follower -> follower.lagSeconds().orElse(0.0) >= NOTABLE_LAG_SECONDS)
+                                .map(follower -> new Lag(
+                                        Long.toUnsignedString(group.id()),
+                                        follower.member(),
+                                        follower.lagEntries().orElseThrow(),
+                                        follower.lagSeconds().orElseThrow())))
+                        .sorted(Comparator.comparingDouble(Lag::lagSeconds).reversed())
+                        .limit(TOP)
+                        .toList());
+    }
+
+    private static Map<State, Integer> states(List<ObservedGroup.View> all) {
+        Map<State, Integer> states = new EnumMap<>(Map.of(State.LED, 0, State.QUIET, 0, State.LEADERLESS, 0));
+        all.forEach(group -> states.computeIfPresent(group.state(), (state, count) -> count + 1));
+        return states;
+    }
+
+    private static Map<MemberId, Integer> leaders(List<ObservedGroup.View> all, Links.View members) {
+        Map<MemberId, Integer> leaders = new TreeMap<>();
+        members.members().forEach(member -> leaders.put(member, 0));
+        all.stream()
+                .filter(group -> group.state() == State.LED)
+                .flatMap(group -> group.leader().stream())
+                .forEach(leader -> leaders.computeIfPresent(leader, (member, count) -> count + 1));
+        return leaders;
+    }
+
+    /**
+     * What the metrics tell. None has a label per group.
+     *
+     * @param quorum of group 0; empty while nothing is known of it
+     */
+    record Totals(
+            ObservedGroup.View single,
+            Optional<RaftStatus.Quorum> quorum,
+            Map<State, Integer> states,
+            Map<MemberId, Integer> leaders,
+            List<Follower> followers,
+            long elections) {}
+
+    Totals totals() {
+        Links.View members = links.evaluate();
+        List<ObservedGroup.View> all = views(members);
+        return new Totals(
+                all.get(0),
+                Optional.of(all.get(0))
+                        .filter(group -> group.state() != State.UNKNOWN)
+                        .map(group -> quorum(group, members)),
+                states(all),
+                leaders(all, members),
+                all.stream().flatMap(group -> group.followers().stream()).toList(),
+                timeline.wonCount());
+    }
+}

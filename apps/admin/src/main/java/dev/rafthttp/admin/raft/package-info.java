@@ -1,0 +1,5 @@
+/** Infers leader, term, commit index, lag and elections from the messages that pass a sidecar or relay. */
+@NullMarked
+package dev.rafthttp.admin.raft;
+
+import org.jspecify.annotations.NullMarked;

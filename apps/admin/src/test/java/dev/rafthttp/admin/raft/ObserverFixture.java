@@ -1,0 +1,101 @@
+package dev.rafthttp.admin.raft;
+
+import static dev.rafthttp.raftpb.MessageType.MsgApp;
+import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** An observer in virtual time, between three members whose links are up. */
+abstract class ObserverFixture {
+
+    static final MemberId A = new MemberId(0xa);
+    static final MemberId B = new MemberId(0xb);
+    static final MemberId C = new MemberId(0xc);
+    static final List<MemberId> ALL = List.of(A, B, C);
+
+    final Map<List<MemberId>, PeerListener> links = new HashMap<>();
+    private long now;
+    RaftObserver observer = observer(Optional.empty());
+
+    /** With a member beside it, the observer has only that member's links. */
+    final RaftObserver observer(Optional<MemberId> self) {
+        RaftObserver made = new RaftObserver(self, () -> now);
+        links.clear();
+        for (MemberId from : ALL) {
+            for (MemberId to : ALL) {
+                if (!from.equals(to) && self.map(List.of(from, to)::contains).orElse(true)) {
+                    PeerListener link = made.linksOf(from).forPeer(to);
+                    link.started(() -> status(to));
+                    links.put(List.of(from, to), link);
+                }
+            }
+        }
+        links.values().forEach(link -> link.active(true));
+        pass(60_000);
+        return made;
+    }
+
+    private static PeerStatus status(MemberId peer) {
+        return new PeerStatus(
+                peer,
+                List.of(),
+                Dialect.PUSH,
+                Optional.empty(),
+                false,
+                false,
+                Map.of(),
+                0,
+                0,
+                new PeerStatus.FollowerStatus(0, 0, 0, 0, 0, 0, 0),
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
+    }
+
+    final void pass(long millis) {
+        now += TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+
+    /** Takes all links from and to a member up or down. */
+    final void setLinks(MemberId member, boolean isActive) {
+        links.forEach((ends, link) -> {
+            if (ends.contains(member)) {
+                link.active(isActive);
+            }
+        });
+    }
+
+    static Message.Builder message(MessageType type, long term) {
+        // Replica IDs, which are not those of the members.
+        return Message.newBuilder().setType(type).setTerm(term).setFrom(101).setTo(102);
+    }
+
+    final void send(MemberId from, MemberId to, Message.Builder message) {
+        send(0, from, to, message);
+    }
+
+    final void send(long group, MemberId from, MemberId to, Message.Builder message) {
+        observer.saw(group, from.value(), to.value(), message.build());
+    }
+
+    /** The leader sends an entry to all others, these followers confirm it, and it is committed. */
+    final void commit(long group, MemberId leader, long term, long index, MemberId... confirming) {
+        List<MemberId> others =
+                ALL.stream().filter(each -> !each.equals(leader)).toList();
+        others.forEach(to -> send(group, leader, to, message(MsgApp, term).setCommit(index - 1)));
+        others.forEach(to -> send(group, leader, to, message(MsgApp, term).setCommit(index)));
+        for (MemberId follower : confirming) {
+            send(group, follower, leader, message(MsgAppResp, term).setIndex(index));
+        }
+    }
+}

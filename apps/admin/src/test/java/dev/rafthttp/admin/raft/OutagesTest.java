@@ -1,0 +1,73 @@
+package dev.rafthttp.admin.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.admin.raft.RaftStatus.Outage;
+import dev.rafthttp.spi.StreamType;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class OutagesTest extends ObserverFixture {
+
+    private void failDial(MemberId from, MemberId to) {
+        links.get(List.of(from, to)).dialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"));
+    }
+
+    @Test
+    void shouldTellOneOutageWhenAMemberStopsAndComesBackTwice() {
+        setLinks(C, false);
+        failDial(B, C);
+        assertThat(observer.status().outages())
+                .extracting(Outage::member, Outage::from, Outage::reason, Outage::ended)
+                .containsExactly(tuple(C, List.of(A, B), Optional.of("refused"), Optional.empty()));
+
+        pass(20_000);
+        setLinks(C, true);
+        pass(1_000);
+        setLinks(C, false);
+        setLinks(C, true);
+
+        assertThat(observer.status().unreachable()).isEmpty();
+        assertThat(observer.status().outages()).singleElement().satisfies(outage -> {
+            assertThat(outage.ended()).isPresent();
+            assertThat(outage.interruptions()).isEqualTo(2);
+        });
+    }
+
+    @Test
+    void shouldNotBlameTheSurvivorWhenAllOthersStop() {
+        setLinks(B, false);
+        setLinks(C, false);
+        pass(100);
+        observer.heard(A);
+
+        assertThat(observer.status().outages()).extracting(Outage::member).containsExactlyInAnyOrder(B, C);
+    }
+
+    @Test
+    void shouldTellOfOneLinkOnlyWhenItStaysDown() {
+        links.get(List.of(A, C)).active(false);
+        assertThat(observer.status().outages()).isEmpty();
+        pass(3_000);
+
+        assertThat(observer.status().unreachable()).isEmpty();
+        assertThat(observer.status().outages())
+                .extracting(Outage::member, Outage::from)
+                .containsExactly(tuple(C, List.of(A)));
+    }
+
+    @Test
+    void shouldBlameOnlyTheLocalMemberWhenItsRelayCannotDialIt() {
+        observer = observer(Optional.of(A));
+        setLinks(A, false);
+        assertThat(observer.status().unreachable()).containsExactly(B, C);
+        failDial(B, A);
+
+        assertThat(observer.status().unreachable()).containsExactly(A);
+        assertThat(observer.status().outages()).extracting(Outage::member).containsExactly(A);
+    }
+}

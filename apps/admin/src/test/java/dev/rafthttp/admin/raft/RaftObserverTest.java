@@ -1,0 +1,307 @@
+package dev.rafthttp.admin.raft;
+
+import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeatResp;
+import static dev.rafthttp.raftpb.MessageType.MsgPreVote;
+import static dev.rafthttp.raftpb.MessageType.MsgPreVoteResp;
+import static dev.rafthttp.raftpb.MessageType.MsgProp;
+import static dev.rafthttp.raftpb.MessageType.MsgVote;
+import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.admin.raft.RaftStatus.Election;
+import dev.rafthttp.admin.raft.RaftStatus.Follower;
+import dev.rafthttp.admin.raft.RaftStatus.Groups;
+import dev.rafthttp.admin.raft.RaftStatus.Lag;
+import dev.rafthttp.admin.raft.RaftStatus.Leaderless;
+import dev.rafthttp.admin.raft.RaftStatus.LinkChange;
+import dev.rafthttp.admin.raft.RaftStatus.Quorum;
+import dev.rafthttp.admin.raft.RaftStatus.Round;
+import dev.rafthttp.admin.raft.RaftStatus.State;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class RaftObserverTest extends ObserverFixture {
+
+    private static Follower follower(MemberId member, boolean responding, long match, long entries, double seconds) {
+        return new Follower(member, responding, Optional.of(match), Optional.of(entries), Optional.of(seconds));
+    }
+
+    private Election election() {
+        assertThat(observer.status().elections()).hasSize(1);
+        return observer.status().elections().get(0);
+    }
+
+    @Test
+    void shouldClaimNothingWhenNoMessageShowsAnything() {
+        send(B, A, message(MsgProp, 0));
+        send(A, B, message(MsgHeartbeat, -1));
+
+        assertThat(Documents.line(Documents.object(observer.status())))
+                .isEqualTo(
+                        "{\"state\":\"unknown\",\"followers\":[],\"unreachable\":[],\"elections\":[],\"outages\":[]}");
+    }
+
+    @Test
+    void shouldTellLeaderTermCommitAndRateWhenEntriesAreCommitted() {
+        for (int index = 1_000; index <= 1_100; index++) {
+            pass(100);
+            commit(0, A, 7, index, B, C);
+        }
+
+        RaftStatus status = observer.status();
+        assertThat(status.leader()).contains(A);
+        assertThat(status.term()).contains(7L);
+        assertThat(status.commit()).contains(1_100L);
+        assertThat(status.commitsPerSecond().orElseThrow()).isBetween(10.0, 10.5);
+        assertThat(status.quorum()).contains(new Quorum(3, 2, 3, 1, true));
+        assertThat(status.followers()).containsExactly(follower(B, true, 1_100, 0, 0), follower(C, true, 1_100, 0, 0));
+        assertThat(status.elections()).isEmpty();
+    }
+
+    @Test
+    void shouldLearnTheMatchIndexFromHeartbeatsOnlyWhenTheyAreConfirmed() {
+        send(A, B, message(MsgHeartbeat, 2).setCommit(40));
+        send(A, C, message(MsgHeartbeat, 2).setCommit(40));
+        send(B, A, message(MsgHeartbeatResp, 2));
+        send(C, A, message(MsgAppResp, 2).setIndex(40).setReject(true));
+
+        assertThat(observer.status().followers())
+                .extracting(Follower::match)
+                .containsExactly(Optional.of(40L), Optional.empty());
+    }
+
+    @Test
+    void shouldShowLagThatGrowsAndClearsWhenAFollowerPauses() {
+        commit(0, A, 2, 10, B, C);
+        for (int index = 11; index <= 611; index++) {
+            pass(100);
+            commit(0, A, 2, index, B);
+        }
+
+        assertThat(observer.status().followers()).contains(follower(C, false, 10, 601, 60));
+        assertThat(observer.status().quorum()).contains(new Quorum(3, 2, 2, 0, true));
+
+        commit(0, A, 2, 611, C);
+        assertThat(observer.status().followers()).contains(follower(C, true, 611, 0, 0));
+    }
+
+    @Test
+    void shouldKeepLagWithinAQuarterWhenAFollowerStaysBehind() {
+        for (int index = 1; index <= 2_000; index++) {
+            pass(100);
+            commit(0, A, 2, index, B);
+            send(C, A, message(MsgAppResp, 2).setIndex(Math.max(0, index - 200)));
+            if (index > 400) {
+                assertThat(observer.status().followers().get(1).lagSeconds().orElseThrow())
+                        .isBetween(15.0, 20.0);
+            }
+        }
+    }
+
+    @Test
+    void shouldLeaveLearnersOutOfTheQuorumWhenTheyAreKnown() {
+        observer.learners(Set.of(C));
+        commit(0, A, 2, 1, B, C);
+
+        assertThat(observer.status().quorum()).contains(new Quorum(2, 2, 2, 0, false));
+    }
+
+    @Test
+    void shouldRecordInitiatorVotesAndLinksWhenTheLeaderDies() {
+        commit(0, A, 2, 5, B, C);
+        setLinks(A, false);
+        pass(1_200);
+        assertThat(observer.status().state()).isEqualTo(State.LEADERLESS);
+        assertThat(observer.status().lastLeader()).contains(A);
+
+        send(C, A, message(MsgPreVote, 3));
+        send(C, B, message(MsgPreVote, 3));
+        send(B, C, message(MsgPreVoteResp, 2).setReject(true));
+        assertThat(observer.status().term()).contains(2L);
+        send(B, C, message(MsgVote, 3));
+        send(C, B, message(MsgVoteResp, 3));
+        commit(0, B, 3, 6, C);
+        send(B, A, message(MsgVote, 3));
+
+        assertThat(observer.status().leader()).contains(B);
+        assertThat(election())
+                .returns(Optional.of(C), Election::initiator)
+                .returns(Optional.of(B), Election::winner)
+                .returns(Optional.of(A), Election::previousLeader)
+                .returns(Optional.of(1.2), Election::silentSeconds)
+                .returns(3L, Election::term);
+        assertThat(election().rounds())
+                .containsExactly(
+                        new Round(C, 3, true, List.of(), List.of(B), List.of(A)),
+                        new Round(B, 3, false, List.of(C), List.of(), List.of(A)));
+        assertThat(election().before())
+                .extracting(LinkChange::from, LinkChange::to, LinkChange::change)
+                .hasSize(4)
+                .contains(tuple(B, A, "down"));
+    }
+
+    @Test
+    void shouldKeepOneEntryWhenTermsRiseWithoutAQuorum() {
+        commit(0, A, 6, 5, B, C);
+        setLinks(B, false);
+        setLinks(C, false);
+        for (int term = 7; term <= 108; term++) {
+            pass(1_000);
+            observer.heard(A);
+            send(A, B, message(MsgVote, term));
+        }
+
+        RaftStatus status = observer.status();
+        assertThat(status.state()).isEqualTo(State.LEADERLESS);
+        assertThat(status.silentSeconds()).contains(102.0);
+        assertThat(status.term()).contains(108L);
+        assertThat(status.unreachable()).containsExactly(B, C);
+        assertThat(status.quorum()).contains(new Quorum(3, 2, 1, -1, true));
+        assertThat(election().campaigns()).isEqualTo(102);
+        assertThat(election().rounds()).extracting(Round::term).containsExactly(105L, 106L, 107L, 108L);
+    }
+
+    @Test
+    void shouldKeepTheLeaderWhenItSurvivesACampaign() {
+        commit(0, A, 2, 5, B, C);
+        send(C, B, message(MsgPreVote, 3));
+        assertThat(observer.status().leader()).contains(A);
+        pass(100);
+        commit(0, A, 2, 6, B, C);
+
+        assertThat(election().winner()).contains(A);
+        assertThat(observer.totals().elections()).isZero();
+    }
+
+    @Test
+    void shouldTellATransferAndIgnoreTheOldLeaderWhenItsMessagesAreLate() {
+        commit(0, A, 2, 5, B, C);
+        send(B, A, message(MsgVote, 3).setContext(ByteString.copyFromUtf8("CampaignTransfer")));
+        send(A, B, message(MsgVoteResp, 3));
+        assertThat(observer.status().state()).isEqualTo(State.LEADERLESS);
+        commit(0, B, 3, 6, A, C);
+        commit(0, A, 2, 5, C);
+
+        assertThat(observer.status().leader()).contains(B);
+        assertThat(election().transfer()).isTrue();
+    }
+
+    @Test
+    void shouldNameNoInitiatorWhenNoVotePassed() {
+        commit(0, A, 2, 5);
+        commit(0, B, 3, 6);
+
+        assertThat(election().initiator()).isEmpty();
+        assertThat(election().winner()).contains(B);
+    }
+
+    @Test
+    void shouldNotCallAGroupLeaderlessWhenItIsOnlySilent() {
+        commit(0, A, 2, 5, B, C);
+        pass(11_000);
+
+        assertThat(observer.status().state()).isEqualTo(State.QUIET);
+        assertThat(observer.status().leader()).isEmpty();
+    }
+
+    @Test
+    void shouldBeginAnewWhenAnOlderTermOutlivesANewerOne() {
+        commit(0, C, Long.MAX_VALUE, Long.MAX_VALUE);
+        pass(11_000);
+        commit(0, A, 2, 5, B);
+        commit(0, A, 2, 6, B);
+
+        assertThat(observer.status().leader()).contains(A);
+        assertThat(observer.status().commit()).contains(6L);
+    }
+
+    @Test
+    void shouldSummarizeGroupsAndForgetThoseThatAreOver() {
+        for (long group = 1; group <= 90; group++) {
+            commit(group, group <= 60 ? A : B, 2, 5, C);
+        }
+        commit(7, A, 2, 9, B);
+        send(-1, C, A, message(MsgVote, 1));
+        pass(2_000);
+
+        assertThat(observer.status().groups())
+                .contains(new Groups(
+                        Map.of(State.LED, 90, State.QUIET, 0, State.LEADERLESS, 1),
+                        0,
+                        Map.of(A, 60, B, 30, C, 0),
+                        List.of(new Leaderless("18446744073709551615", Optional.empty(), 2)),
+                        List.of(new Lag("7", C, 4, 2))));
+        assertThat(observer.status().state()).isEqualTo(State.UNKNOWN);
+
+        pass(300_000);
+        assertThat(observer.status().groups()).isEmpty();
+    }
+
+    @Test
+    void shouldStayBoundedWhenThereAreTooManyGroupsAndElections() {
+        for (long group = 1; group <= GroupTable.MAX_GROUPS + 5; group++) {
+            send(group << 32, A, B, message(MsgVote, 1));
+        }
+
+        Groups groups = observer.status().groups().orElseThrow();
+        assertThat(groups.states()).containsEntry(State.LEADERLESS, GroupTable.MAX_GROUPS);
+        assertThat(groups.untrackedMessages()).isEqualTo(5);
+        assertThat(groups.withoutLeader()).hasSize(10);
+        assertThat(observer.status().elections()).hasSize(Timeline.MAX_ELECTIONS);
+    }
+
+    @Test
+    void shouldTellNothingNegativeWhenMessagesAreRandom() {
+        Random random = new Random(42);
+        long[] numbers = {0, 1, 2, 3, 4, 1_000, Long.MAX_VALUE, -1};
+        for (int i = 0; i < 20_000; i++) {
+            pass(random.nextInt(50) == 0 ? 11_000 : random.nextInt(200));
+            observer.saw(
+                    random.nextInt(2),
+                    random.nextInt(20) == 0 ? random.nextInt(200) : 0xa + random.nextInt(3),
+                    random.nextInt(5) == 0 ? random.nextInt(200) : 0xa + random.nextInt(3),
+                    message(MessageType.forNumber(random.nextInt(19)), numbers[random.nextInt(8)])
+                            .setCommit(numbers[random.nextInt(8)])
+                            .setIndex(numbers[random.nextInt(8)])
+                            .setReject(random.nextBoolean())
+                            .build());
+            if (i % 500 == 0) {
+                assertThat(Documents.line(Documents.object(observer.status())))
+                        .doesNotContainPattern("(?<!tolerates)\":-");
+            }
+        }
+    }
+
+    @Test
+    void shouldAllocateNothingWhenHeartbeatsOfManyGroupsPass() {
+        Message heartbeat = message(MsgHeartbeat, 2).setCommit(5).build();
+        Message response = message(MsgHeartbeatResp, 2).build();
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long least = Long.MAX_VALUE;
+        for (int round = 0; round < 5; round++) {
+            pass(100);
+            long before = threads.getCurrentThreadAllocatedBytes();
+            for (long group = 0; group < 10_000; group++) {
+                observer.saw(group, 0xa, 0xb, heartbeat);
+                observer.saw(group, 0xb, 0xa, response);
+            }
+            least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
+        }
+
+        assertThat(least).as("bytes for 20,000 messages").isLessThan(1_000);
+    }
+}
