@@ -1,6 +1,9 @@
 package dev.rafthttp.cli;
 
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.decode.DecodeCommand;
+import dev.rafthttp.cli.decode.PrintCommand;
+import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Shutdown;
@@ -69,21 +72,27 @@ public final class Main {
      */
     static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, CountDownLatch stop) {
-        return Commands.run(
-                args,
-                environment,
-                out,
-                err,
-                errors -> List.of(
-                        new SidecarCommand(errors, stop),
-                        new RelayCommand(errors, out, err, stop),
-                        new TapCommand(errors, out, stop),
-                        new DecodeCommand(errors, System.in, out, err),
-                        new RecordCommand(errors, stop),
-                        new CheckCommand(errors, out, err),
-                        new EstimateCommand(errors, out, err),
-                        new ReplayCommand(errors, out, err, stop),
-                        new VerifyNodeCommand(errors, out, stop),
-                        new MemberIdCommand(errors, out)));
+        return Commands.run(args, environment, out, err, errors -> commands(errors, out, err, stop));
+    }
+
+    /** The commands of this module. */
+    public static List<Object> commands(
+            ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
+        return List.of(
+                new SidecarCommand(errors, stop),
+                new RelayCommand(errors, out, err, stop),
+                new TapCommand(errors, out, stop),
+                new CommandGroup(
+                        "trace",
+                        "Keeps the messages that pass a sidecar or relay in a file, the trace, and reads such files.",
+                        List.of(
+                                new RecordCommand(errors, stop),
+                                new PrintCommand(errors, out, err),
+                                new CheckCommand(errors, out, err),
+                                new EstimateCommand(errors, out, err),
+                                new ReplayCommand(errors, out, err, stop))),
+                new DecodeCommand(errors, System.in, out, err),
+                new VerifyNodeCommand(errors, out, stop),
+                new MemberIdCommand(errors, out));
     }
 }

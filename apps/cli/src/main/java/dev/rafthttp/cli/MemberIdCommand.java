@@ -2,6 +2,7 @@ package dev.rafthttp.cli;
 
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.MemberOptions;
 import java.io.PrintStream;
 import java.util.Objects;
@@ -17,6 +18,9 @@ import picocli.CommandLine.Option;
                 "Prints the IDs that etcd derives for a member and its cluster when the cluster is first started. A"
                         + " member that joined later has another ID; \"etcdctl member list\" shows it.",
         exitCodeList = {"0:the IDs were printed", Commands.EXIT_2})
+@Examples("""
+        rafthttp member-id --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390
+        """)
 final class MemberIdCommand implements Callable<Integer> {
     private final ValidationErrors errors;
     private final PrintStream out;

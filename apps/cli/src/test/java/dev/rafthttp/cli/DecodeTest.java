@@ -215,7 +215,7 @@ class DecodeTest {
         assertThat(errLines())
                 .containsExactly(
                         "rafthttp decode: --local \"xyz\": expected 1 to 16 hexadecimal digits, as in 8e9e05c52164694d",
-                        "rafthttp decode: --stream \"http\": expected msgappv2, message, snapshot or trace",
+                        "rafthttp decode: --stream \"http\": expected msgappv2, message or snapshot",
                         "rafthttp decode: FILE is missing: expected a captured body, or - for standard input");
     }
 
@@ -316,7 +316,7 @@ class DecodeTest {
     @ParameterizedTest
     @CsvSource({
         "--stream=message --extensions=gzip, expected some of crc32c",
-        "--stream=trace --extensions=zstd, expected msgappv2 or message",
+        "--stream=snapshot --extensions=zstd, expected msgappv2 or message",
         "--stream=message --extensions=zstd --response=r, either this option or --extensions",
         "--stream=message --response=none, there is no such file"
     })

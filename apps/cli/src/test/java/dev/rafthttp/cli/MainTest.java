@@ -2,6 +2,8 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -14,10 +16,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
@@ -84,7 +89,7 @@ class MainTest {
         assertThat(status).isEqualTo(2);
         assertThat(errLines())
                 .containsExactlyInAnyOrder(
-                        "rafthttp relay: --bogus is unknown: expected one of the options that --help lists",
+                        "rafthttp relay: --bogus is unknown: expected one of the options that --help-all lists",
                         "rafthttp relay: --log-format \"xml\": expected text or json",
                         "rafthttp relay: --initial-cluster \"b=ftp://127.0.0.1:1\": expected b=http(s)://HOST:PORT;"
                                 + " its scheme is neither http nor https",
@@ -179,12 +184,61 @@ class MainTest {
                 "Experiments:",
                 "Exit status:");
 
-        assertThat(run(command, "--help")).isZero();
+        assertThat(run(command, "--help-all")).isZero();
 
         List<String> found = outLines().stream().filter(headings::contains).toList();
         assertThat(found).doesNotHaveDuplicates().contains("Options:", "Exit status:");
         assertThat(found).isSortedAccordingTo(Comparator.comparing(headings::indexOf));
         assertThat(outLines()).anyMatch(line -> line.contains("--config-file=FILE"));
+    }
+
+    static Stream<String> commands() {
+        return Main.commands(new ValidationErrors(), System.out, System.err, new CountDownLatch(0)).stream()
+                .flatMap(each -> each instanceof CommandGroup group
+                        ? group.commands().stream().map(command -> group.name() + " " + name(command))
+                        : Stream.of(name(each)));
+    }
+
+    private static String name(Object command) {
+        return command.getClass().getAnnotation(CommandLine.Command.class).name();
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void shouldBeginWithExamplesWhoseOptionsItExplainsWhenAskedForHelp(String command) {
+        assertThat(run((command + " --help").split(" "))).isZero();
+
+        String[] parts = out.toString(StandardCharsets.UTF_8).split("\nUsage: ", 2);
+        assertThat(parts[0]).contains("Examples:", "  rafthttp " + command);
+        assertThat(parts[0].substring(parts[0].indexOf("Examples:")).split("\\s+"))
+                .filteredOn(word -> word.matches("--[a-z-]+"))
+                .allMatch(option -> Pattern.compile("(?m)^ +" + option + "[=\\[ ]")
+                        .matcher(parts[1])
+                        .find());
+        assertThat(parts[1]).contains("--help-all").doesNotContain("--max-request-rate", "--log-level");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        member-id --nmae a     | --nmae is unknown: expected one of the options that --help-all lists; did you mean --name?
+        member-id --token=x    | --token is unknown: expected one of the options that --help-all lists; did you mean --initial-cluster-token?
+        trace chekc trace.gz   | there is no command 'chekc': expected one of record, print, check, estimate, replay; did you mean check?
+        trace nothing --help   | there is no command 'nothing': expected one of record, print, check, estimate, replay
+        """)
+    void shouldSuggestTheNearestNameWhenOneIsMisspelt(String arguments, String error) {
+        environment.putAll(Map.of("RAFTHTTP_NAME", "a", "RAFTHTTP_INITIAL_CLUSTER", LAB));
+
+        assertThat(run(arguments.split(" "))).isEqualTo(2);
+
+        assertThat(errLines()).singleElement().asString().endsWith(error);
+    }
+
+    @Test
+    void shouldListTheCommandsOfAGroupWhenNoneIsNamed() {
+        assertThat(run("trace", "--help")).isZero();
+        assertThat(run("trace")).isEqualTo(2);
+
+        assertThat(outLines()).isEqualTo(errLines()).anyMatch(line -> line.startsWith("  estimate "));
     }
 
     /** picocli makes a new object for a group as soon as the command line has one of its options. */
@@ -232,8 +286,9 @@ class MainTest {
         assertThat(run("member-id", "--config-file", config, "--initial-cluster", LAB))
                 .isEqualTo(2);
         assertThat(errLines())
-                .containsExactly("rafthttp member-id: --config-file \"" + config
-                        + "\": expected keys that are options of this command, which initial-clutser in line 2 is not");
+                .containsExactly(
+                        "rafthttp member-id: --config-file \"" + config
+                                + "\": expected keys that are options of this command, which initial-clutser in line 2 is not; did you mean initial-cluster?");
     }
 
     @Test

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code rafthttp record} and {@code rafthttp replay} with two running sidecars, a and b. */
+/** {@code rafthttp trace record} and {@code rafthttp trace replay} with two running sidecars, a and b. */
 class ReplayTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Instant BEGIN = Instant.parse("2026-12-24T03:30:00Z");
@@ -166,8 +166,11 @@ class ReplayTest {
         Duration between = Duration.ofMillis(150);
         long start = System.nanoTime();
         try (DataInputStream node = messagesOfB()) {
-            Running replay =
-                    run("replay", "--to=" + NODE_A, trace(messages, between).toString());
+            Running replay = run(
+                    "trace",
+                    "replay",
+                    "--to=" + NODE_A,
+                    trace(messages, between).toString());
 
             assertThat(indexes(node, messages)).isEqualTo(upTo(messages));
             assertThat(replay.end()).isEqualTo("4 messages sent to the sidecar of a at " + NODE_A + "\n");
@@ -180,11 +183,11 @@ class ReplayTest {
     void shouldRecordInOrderWhatIsReplayedFast() throws Exception {
         int messages = 2_000;
         Path recorded = folder.resolve("recorded.gz");
-        Running recorder = run("record", "--node=" + NODE_A, recorded.toString());
+        Running recorder = run("trace", "record", "--node=" + NODE_A, recorded.toString());
         await().atMost(LIMIT).until(() -> Files.exists(recorded));
         String source = trace(messages, Duration.ofHours(1)).toString();
         try (DataInputStream node = messagesOfB()) {
-            Running replay = run("replay", "--fast", "--to=" + NODE_A, source);
+            Running replay = run("trace", "replay", "--fast", "--to=" + NODE_A, source);
 
             assertThat(indexes(node, messages)).isEqualTo(upTo(messages));
             assertThat(replay.end())
@@ -193,7 +196,7 @@ class ReplayTest {
         }
         String last = "\"index\":\"" + messages + "\"";
         await().atMost(LIMIT)
-                .until(() -> run("decode", "--stream=trace", "--json", recorded.toString())
+                .until(() -> run("trace", "print", "--json", recorded.toString())
                         .end()
                         .contains(last));
         recorder.stop.countDown();
@@ -216,7 +219,7 @@ class ReplayTest {
         node.start();
         try {
             String url = "http://127.0.0.1:" + node.getAddress().getPort() + "/raft";
-            Running replay = run("replay", "--fast", "--to=" + url, "--member-id=b", recorded.toString());
+            Running replay = run("trace", "replay", "--fast", "--to=" + url, "--member-id=b", recorded.toString());
             assertThat(replay.end()).startsWith("2000 messages sent to the node of b");
         } finally {
             node.stop(0);
@@ -226,10 +229,11 @@ class ReplayTest {
 
     @Test
     void shouldSayWhyWhenTheTargetIsNoSidecar() throws Exception {
-        Running replay = run("replay", "--to=" + PEER_B, trace(1, Duration.ZERO).toString());
+        Running replay =
+                run("trace", "replay", "--to=" + PEER_B, trace(1, Duration.ZERO).toString());
 
         assertThat(replay.status.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
         assertThat(replay.err.toString(StandardCharsets.UTF_8))
-                .startsWith("rafthttp replay: --to " + PEER_B + ": it answered 404");
+                .startsWith("rafthttp trace replay: --to " + PEER_B + ": it answered 404");
     }
 }

@@ -47,13 +47,13 @@ class TraceCommandsTest {
 
     @Test
     void shouldFindNothingWhenRaftHeld() throws IOException {
-        assertThat(run("check", trace("one", 1), trace("two", 1))).isZero();
+        assertThat(run("trace", "check", trace("one", 1), trace("two", 1))).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("0 violations of Raft's safety in 2 messages\n");
     }
 
     @Test
     void shouldEndWithStatusThreeWhenTwoFilesTogetherShowAViolation() throws IOException {
-        assertThat(run("check", trace("one", 1), trace("two", 2))).isEqualTo(3);
+        assertThat(run("trace", "check", trace("one", 1), trace("two", 2))).isEqualTo(3);
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .startsWith("election-safety: term 5 has two leaders, 1 and 2 [MsgHeartbeat of term 5 from 1 to 3")
                 .endsWith("1 violations of Raft's safety in 2 messages\n");
@@ -61,7 +61,7 @@ class TraceCommandsTest {
 
     @Test
     void shouldPrintATraceWhenItIsDecoded() throws IOException {
-        assertThat(run("decode", "--stream=trace", trace("one", 1))).isZero();
+        assertThat(run("trace", "print", trace("one", 1))).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).containsPattern(" 1 +1 → 3 +MsgHeartbeat +term 5 ");
     }
 
@@ -89,7 +89,7 @@ class TraceCommandsTest {
                 folder.resolve("trace"),
                 appends(2, index -> new Random(0)) + appends(3, Random::new) + LINE.formatted("MsgHeartbeat", 1));
 
-        assertThat(run("estimate", trace.toString())).isZero();
+        assertThat(run("trace", "estimate", trace.toString())).isZero();
 
         // A short frame of such an entry has 25 + 4,101 bytes.
         assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
@@ -104,17 +104,18 @@ class TraceCommandsTest {
     void shouldSayWhatAnEstimateLacksWhenTheTraceHasNoEntryData() throws IOException {
         Path snapshot = Files.writeString(folder.resolve("two"), LINE.formatted("MsgSnap", 1));
 
-        assertThat(run("estimate", trace("one", 1), snapshot.toString())).isZero();
+        assertThat(run("trace", "estimate", trace("one", 1), snapshot.toString()))
+                .isZero();
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("has no entry data", "1 MsgSnap are left out");
     }
 
     @Test
     void shouldSayWhatIsWrongWhenThereIsNoFile() {
-        assertThat(run("estimate")).isEqualTo(2);
-        assertThat(run("check")).isEqualTo(2);
-        assertThat(run("record")).isEqualTo(2);
-        assertThat(run("replay")).isEqualTo(2);
-        assertThat(run("check", folder.resolve("none").toString())).isEqualTo(1);
+        assertThat(run("trace", "estimate")).isEqualTo(2);
+        assertThat(run("trace", "check")).isEqualTo(2);
+        assertThat(run("trace", "record")).isEqualTo(2);
+        assertThat(run("trace", "replay")).isEqualTo(2);
+        assertThat(run("trace", "check", folder.resolve("none").toString())).isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .contains(
                         "check: FILE is missing",
@@ -127,8 +128,8 @@ class TraceCommandsTest {
 
     @Test
     void shouldNameEveryErrorWhenAReplayHasWrongOptions() {
-        assertThat(run("replay", "--to=ftp://h:1", "trace")).isEqualTo(2);
-        assertThat(run("replay", "--to=http://h/raft", "--member-id=xyz", "trace"))
+        assertThat(run("trace", "replay", "--to=ftp://h:1", "trace")).isEqualTo(2);
+        assertThat(run("trace", "replay", "--to=http://h/raft", "--member-id=xyz", "trace"))
                 .isEqualTo(2);
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .contains(

@@ -3,6 +3,7 @@ package dev.rafthttp.kvstore;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.CompletionCommand;
 import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ListeningTransport;
@@ -12,11 +13,13 @@ import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.node.NodeCommand;
 import dev.rafthttp.spi.TransportListener;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 
-/** Runs {@code rafthttp demo} and {@code rafthttp node}. */
+/** Runs {@code rafthttp demo} and {@code node}; also {@code completion}, because only this module sees all commands. */
 public final class Main {
 
     private Main() {}
@@ -37,12 +40,13 @@ public final class Main {
             PrintStream out,
             PrintStream err,
             StopSignal stop) {
-        return Commands.run(
-                args,
-                environment,
-                out,
-                err,
-                errors -> List.of(new DemoCommand(transports, errors, out, stop), new NodeCommand(errors, stop)));
+        return Commands.run(args, environment, out, err, errors -> {
+            DemoCommand demo = new DemoCommand(transports, errors, out, stop);
+            NodeCommand node = new NodeCommand(errors, stop);
+            List<Object> all = new ArrayList<>(dev.rafthttp.cli.Main.commands(errors, out, err, new CountDownLatch(0)));
+            all.addAll(List.of(demo, node));
+            return List.of(demo, node, new CompletionCommand(errors, out, all));
+        });
     }
 
     private static RaftTransport overHttp(

@@ -5,9 +5,9 @@ import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.cli.trace.TraceReader;
 import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -42,12 +42,15 @@ import picocli.CommandLine.Parameters;
                 "Prints the messages of a captured body, one per line: where in the file, from and to, type, term, index,"
                         + " entries, bytes, commit.",
         exitCodeList = {"0:all was read", "1:it cannot be read, or the first corrupt byte was met", Commands.EXIT_2})
+@Examples("""
+        rafthttp decode --stream message body.bin
+        rafthttp decode --stream msgappv2 --response response.bin request.bin
+        """)
 public final class DecodeCommand implements Callable<Integer> {
     private static final String STREAM = "--stream";
     private static final String MSGAPP = "msgappv2";
     private static final String MESSAGE = "message";
     private static final String SNAPSHOT = "snapshot";
-    private static final String TRACE = "trace";
     private static final String LOCAL = "--local";
     private static final String REMOTE = "--remote";
     private static final String EXTENSIONS = "--extensions";
@@ -70,8 +73,8 @@ public final class DecodeCommand implements Callable<Integer> {
             names = STREAM,
             paramLabel = "FORMAT",
             description =
-                    "what the body is: msgappv2 or message, which are frame after frame, snapshot, which is a message and a"
-                            + " snapshot data, or trace, which record has written")
+                    "what the body is: msgappv2 or message, which are frame after frame, or snapshot, which is a message and its"
+                            + " data")
     private @Nullable String stream;
 
     @Option(
@@ -128,10 +131,6 @@ public final class DecodeCommand implements Callable<Integer> {
         PrintWriter text = new PrintWriter(out, false, StandardCharsets.UTF_8);
         try (InputStream file = open(String.valueOf(capture))) {
             CaptureReader.Printer printer = json ? new JsonPrinter(text) : new LinePrinter(text);
-            if (TRACE.equals(stream)) {
-                TraceReader.read(file, new TracePrinter(printer, err));
-                return 0;
-            }
             HttpCapture body = new HttpCapture(file);
             body.skipToFrames();
             if (SNAPSHOT.equals(stream)) {
@@ -159,7 +158,7 @@ public final class DecodeCommand implements Callable<Integer> {
         if (extensions == null && response == null) {
             return List.of();
         }
-        if (SNAPSHOT.equals(stream) || TRACE.equals(stream)) {
+        if (SNAPSHOT.equals(stream)) {
             errors.add(STREAM, String.valueOf(stream), "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
         }
         if (extensions == null) {
@@ -214,8 +213,8 @@ public final class DecodeCommand implements Callable<Integer> {
     private FrameDecoder decoder() {
         long reader = id(LOCAL, local);
         long writer = id(REMOTE, remote);
-        if (stream == null || !List.of(MSGAPP, MESSAGE, SNAPSHOT, TRACE).contains(stream)) {
-            String expected = String.join(", ", MSGAPP, MESSAGE, SNAPSHOT) + " or " + TRACE;
+        if (stream == null || !List.of(MSGAPP, MESSAGE, SNAPSHOT).contains(stream)) {
+            String expected = String.join(", ", MSGAPP, MESSAGE) + " or " + SNAPSHOT;
             if (stream == null) {
                 errors.missing(STREAM, expected);
             } else {

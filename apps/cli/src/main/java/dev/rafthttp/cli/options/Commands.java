@@ -25,20 +25,11 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * Runs {@code rafthttp COMMAND}, in the same way for every command: each option may also be set by an environment
- * variable or in a file, each command has {@code --config-file}, {@code --version} and {@code --help}, and all validation
+ * variable or in a file, each command has {@code --config-file}, {@code --version} and {@link Help}, and all validation
  * errors are reported together.
  */
 public final class Commands {
     private static final Logger LOG = LoggerFactory.getLogger(Commands.class);
-
-    /** The end of each command's help. */
-    private static final String FOOTER =
-            "Each option is also an environment variable (of --config-file: RAFTHTTP_CONFIG_FILE) and a key of the file that"
-                    + " --config-file names (config-file). The command line wins over the environment, and the environment"
-                    + " over the file. An empty variable counts as not set.";
-
-    /** The heading of the exit codes. */
-    private static final String EXIT_HEADING = "%nExit status:%n";
 
     /** The exit codes that several commands share, and what they mean. */
     public static final String EXIT_0 = "0:it was told to stop";
@@ -46,9 +37,6 @@ public final class Commands {
     public static final String EXIT_1 = "1:it cannot run, for example because a port is in use";
     public static final String EXIT_2 = "2:an option is wrong";
     public static final String EXIT_3 = "3:after an error, such as a lack of memory, its state is not certain";
-
-    /** Wide enough for most URLs. */
-    private static final int HELP_WIDTH = 100;
 
     private Commands() {}
 
@@ -88,14 +76,8 @@ public final class Commands {
             List<?> commands) {
         ConfigFile file = ConfigFile.ofCommandLine(args, environment, errors);
         Settings settings = new Settings(environment, file);
-        CommandLine commandLine = new CommandLine(CommandSpec.create().name("rafthttp"));
-        for (Object command : named(args, commands)) {
-            CommandLine line = new CommandLine(command);
-            addCommonOptions(line.getCommandSpec());
-            commandLine.addSubcommand(line);
-        }
         // This must come after the commands are added: a command does not inherit what was set before.
-        return commandLine
+        return tree(commands, List.of(args))
                 .setDefaultValueProvider(settings)
                 .setInterpolateVariables(false)
                 .setExpandAtFiles(false)
@@ -121,11 +103,19 @@ public final class Commands {
                     return CommandLine.ExitCode.SOFTWARE;
                 })
                 .setExecutionStrategy(parsed -> {
-                    Integer help = CommandLine.executeHelpRequest(parsed);
-                    if (help != null) {
-                        return help;
+                    CommandLine chosen = last(parsed).commandSpec().commandLine();
+                    CommandSpec command = chosen.getCommandSpec();
+                    if (!command.subcommands().isEmpty()) {
+                        return helpWithGroup(chosen, out, err);
                     }
-                    CommandSpec command = last(parsed).commandSpec();
+                    if (chosen.isUsageHelpRequested()) {
+                        out.print(Help.of(chosen, parsed.originalArgs().contains(Help.ALL)));
+                        return CommandLine.ExitCode.OK;
+                    }
+                    if (chosen.isVersionHelpRequested()) {
+                        out.println("rafthttp " + Version.text());
+                        return CommandLine.ExitCode.OK;
+                    }
                     refuseRepeatedOptions(last(parsed));
                     check(command, file, errors);
                     settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
@@ -144,14 +134,35 @@ public final class Commands {
     }
 
     /** The command that the arguments name, or else all. To read the options of the others would delay each start. */
-    private static List<?> named(String[] args, List<?> commands) {
-        for (Object command : commands) {
-            CommandLine.Command description = command.getClass().getAnnotation(CommandLine.Command.class);
-            if (args.length > 0 && description != null && description.name().equals(args[0])) {
-                return List.of(command);
+    static CommandLine tree(List<?> commands, List<String> args) {
+        CommandLine root = new CommandLine(CommandSpec.create().name("rafthttp"));
+        add(root, commands, args);
+        return root;
+    }
+
+    private static void add(CommandLine parent, List<?> commands, List<String> args) {
+        List<?> named = commands.stream()
+                .filter(command -> !args.isEmpty() && nameOf(command).equals(args.get(0)))
+                .toList();
+        for (Object command : named.isEmpty() ? commands : named) {
+            CommandLine line;
+            if (command instanceof CommandGroup group) {
+                line = new CommandLine(CommandSpec.create().name(group.name()));
+                line.getCommandSpec().usageMessage().description(group.description());
+                add(line, group.commands(), named.isEmpty() ? List.of() : args.subList(1, args.size()));
+            } else {
+                line = new CommandLine(command);
+                addCommonOptions(line.getCommandSpec());
             }
+            Help.addTo(line.getCommandSpec());
+            parent.addSubcommand(line);
         }
-        return commands;
+    }
+
+    private static String nameOf(Object command) {
+        return command instanceof CommandGroup group
+                ? group.name()
+                : command.getClass().getAnnotation(CommandLine.Command.class).name();
     }
 
     private static void addCommonOptions(CommandSpec command) {
@@ -163,27 +174,42 @@ public final class Commands {
                 .addOption(OptionSpec.builder("--version")
                         .versionHelp(true)
                         .description("print the version, and nothing else")
-                        .build())
-                .addOption(OptionSpec.builder("-h", "--help")
-                        .usageHelp(true)
-                        .description("print this, and nothing else")
                         .build());
-        command.version("rafthttp " + Version.text());
-        command.usageMessage()
-                .width(HELP_WIDTH)
-                .abbreviateSynopsis(true)
-                .footerHeading("%n")
-                .footer(FOOTER)
-                .exitCodeListHeading(EXIT_HEADING)
-                .optionListHeading("%nOptions:%n")
-                .sortOptions(false);
+    }
+
+    /** Answers a command line that names a group, but none of its commands. */
+    private static int helpWithGroup(CommandLine group, PrintStream out, PrintStream err) {
+        Set<String> known = group.getSubcommands().keySet();
+        if (!group.getUnmatchedArguments().isEmpty()) {
+            String given = LogText.oneLine(group.getUnmatchedArguments().get(0));
+            err.println(name(group.getCommandSpec()) + ": there is no command '" + given + "': expected one of "
+                    + String.join(", ", known) + Spelling.suggestion(given, "", known));
+            return CommandLine.ExitCode.USAGE;
+        }
+        (group.isUsageHelpRequested() ? out : err).print(Help.of(group, false));
+        return group.isUsageHelpRequested() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.USAGE;
     }
 
     /** Adds to the errors whatever the command line and the file contain that is not an option of the command. */
     private static void check(CommandSpec command, ConfigFile file, ValidationErrors errors) {
-        command.commandLine()
-                .getUnmatchedArguments()
-                .forEach(given -> errors.unknown(given, "one of the options that --help lists"));
+        boolean mayBeValue = false;
+        for (String given : command.commandLine().getUnmatchedArguments()) {
+            boolean isOption = given.startsWith("-");
+            // The value of an unknown option is no second error.
+            if (isOption || !mayBeValue) {
+                String name = isOption ? given.split("=", 2)[0] : given;
+                errors.unknown(
+                        name,
+                        "one of the options that " + Help.ALL + " lists"
+                                + Spelling.suggestion(
+                                        name,
+                                        "--",
+                                        command.optionsMap().keySet().stream()
+                                                .filter(known -> known.startsWith("--"))
+                                                .toList()));
+            }
+            mayBeValue = isOption && !given.contains("=");
+        }
         file.check(command.options().stream().map(Settings::key).collect(Collectors.toSet()), errors);
     }
 

@@ -153,7 +153,8 @@ final class ConfigFile {
                 errors.add(
                         OPTION,
                         name,
-                        "keys that are options of this command, which " + key + " in line " + line + " is not");
+                        "keys that are options of this command, which " + key + " in line " + line + " is not"
+                                + Spelling.suggestion(key, "", known));
             }
         });
     }

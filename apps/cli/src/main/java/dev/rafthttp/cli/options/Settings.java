@@ -3,7 +3,6 @@ package dev.rafthttp.cli.options;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -26,9 +25,6 @@ final class Settings implements IDefaultValueProvider {
      * the second.
      */
     private static final Set<String> NO_OPTIONS = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
-
-    /** A name that differs in at most this many characters from an option's counts as misspelt. */
-    private static final int MAX_DISTANCE = 2;
 
     private final Map<String, String> environment;
     private final ConfigFile file;
@@ -69,40 +65,8 @@ final class Settings implements IDefaultValueProvider {
                         .map(variable ->
                                 "the environment variable " + variable.getKey() + " has no effect: there is no --"
                                         + option(variable.getKey())
-                                        + near(variable.getKey(), known)
-                                                .map(name -> "; did you mean " + name + "?")
-                                                .orElse(""))
+                                        + Spelling.suggestion(variable.getKey(), PREFIX, known))
                         .toList();
-    }
-
-    private static Optional<String> near(String name, Set<String> known) {
-        String rest = name.substring(PREFIX.length());
-        return known.stream()
-                .sorted()
-                .filter(each -> each.endsWith("_" + rest)
-                        || each.startsWith(name + "_")
-                        || distance(each, name) <= MAX_DISTANCE)
-                .findFirst();
-    }
-
-    /**
-     * How many characters must be added, removed or replaced to change one text into the other (Levenshtein distance).
-     */
-    private static int distance(String a, String b) {
-        int[] row = new int[b.length() + 1];
-        for (int j = 0; j <= b.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= a.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= b.length(); j++) {
-                int replaced = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
-            }
-        }
-        return row[b.length()];
     }
 
     /** The option as a key of the file: without its dashes. */

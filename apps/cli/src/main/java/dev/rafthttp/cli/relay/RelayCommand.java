@@ -4,6 +4,7 @@ import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
@@ -26,6 +27,16 @@ import picocli.CommandLine.Mixin;
             Commands.EXIT_2,
             Commands.EXIT_3 + "; with --faults-script and --check-safety also: the members broke a promise of Raft"
         })
+@Examples("""
+        # One relay in front of all members. Its dashboard is at --listen-node.
+        rafthttp relay --initial-cluster a=http://127.0.0.1:11380,b=http://127.0.0.1:11381 \\
+            --targets a=http://127.0.0.1:21380,b=http://127.0.0.1:21381 \\
+            --initial-cluster-token lab --listen-node http://127.0.0.1:2381
+        # A relay on the host of each member; this is the one of a.
+        rafthttp relay --initial-cluster a=http://127.0.0.1:11380,b=http://127.0.0.1:11381 \\
+            --local a --targets a=http://127.0.0.1:21380 \\
+            --listen-uplink http://10.0.0.1:2382 --uplinks b=http://10.0.0.2:2382
+        """)
 public final class RelayCommand extends ServiceCommand {
     @Mixin
     private RelayFlags flags;

@@ -3,6 +3,7 @@ package dev.rafthttp.cli.tap;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.raftpb.MessageType;
@@ -24,6 +25,10 @@ import picocli.CommandLine.Option;
             "1:the sidecar or relay cannot be reached, refuses the request, or has ended",
             Commands.EXIT_2
         })
+@Examples("""
+        rafthttp tap --node http://127.0.0.1:2381
+        rafthttp tap --type MsgVote --json
+        """)
 public final class TapCommand implements Callable<Integer> {
     private static final String FROM = "--from";
     private static final String TO = "--to";

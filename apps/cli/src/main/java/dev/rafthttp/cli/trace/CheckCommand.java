@@ -2,6 +2,7 @@ package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.safety.SafetyChecker;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp check}: checks Raft's safety properties in traces. */
+/** {@code rafthttp trace check}: checks Raft's safety properties in traces. */
 @Command(
         name = "check",
         description =
@@ -27,6 +28,9 @@ import picocli.CommandLine.Parameters;
             Commands.EXIT_2,
             "3:the members broke a promise of Raft"
         })
+@Examples("""
+        rafthttp trace check trace.gz
+        """)
 public final class CheckCommand implements Callable<Integer> {
     private static final int VIOLATED = 3;
 
@@ -57,7 +61,7 @@ public final class CheckCommand implements Callable<Integer> {
         try {
             traces.read(new CheckingSink(checker));
         } catch (IOException e) {
-            err.println("rafthttp check: " + e.getMessage());
+            err.println("rafthttp trace check: " + e.getMessage());
             return 1;
         }
         SafetyReport found = checker.report();
@@ -81,7 +85,7 @@ public final class CheckCommand implements Callable<Integer> {
         /** The checker finds what the other messages show. */
         @Override
         public void gap(String what) {
-            err.println("rafthttp check: " + what);
+            err.println("rafthttp trace check: " + what);
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp estimate}: prints what compression would save on the messages of traces. */
+/** {@code rafthttp trace estimate}: prints what compression would save on the messages of traces. */
 @Command(
         name = "estimate",
         description = "Prints what --peer-compression zstd would save on the messages of traces: the bytes before and"
@@ -22,6 +23,9 @@ import picocli.CommandLine.Parameters;
             "1:a file cannot be read, or is no trace; or zstd cannot be loaded",
             Commands.EXIT_2
         })
+@Examples("""
+        rafthttp trace estimate trace.gz
+        """)
 public final class EstimateCommand implements Callable<Integer> {
     private final ValidationErrors errors;
     private final PrintStream out;
@@ -56,6 +60,6 @@ public final class EstimateCommand implements Callable<Integer> {
     }
 
     private void say(String what) {
-        err.println("rafthttp estimate: " + what);
+        err.println("rafthttp trace estimate: " + what);
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.cli.trace;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
@@ -18,17 +19,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp record}: keeps the messages that pass a sidecar or relay. */
+/** {@code rafthttp trace record}: keeps the messages that pass a sidecar or relay. */
 @Command(
         name = "record",
         description =
-                "Keeps the messages that pass through a running sidecar or relay in a compressed file, for decode,"
+                "Keeps the messages that pass through a running sidecar or relay in a compressed file, for print,"
                         + " check, estimate and replay. When the file has half of its size, it becomes FILE.1, and a new one begins.",
         exitCodeList = {
             Commands.EXIT_0,
             "1:the sidecar or relay cannot be reached, refuses the request, or has ended; or the file cannot be written",
             Commands.EXIT_2
         })
+@Examples("""
+        rafthttp trace record --node http://127.0.0.1:2381 trace.gz
+        """)
 public final class RecordCommand implements Callable<Integer> {
     private static final String MAX_BYTES = "--max-bytes";
     private static final long DEFAULT_BYTES = 1L << 30;

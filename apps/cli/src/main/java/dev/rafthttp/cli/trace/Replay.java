@@ -96,7 +96,7 @@ final class Replay implements TraceReader.Sink {
 
     @Override
     public void gap(String what) {
-        err.println("rafthttp replay: " + what);
+        err.println("rafthttp trace replay: " + what);
     }
 
     /** How many messages were sent, for people. */

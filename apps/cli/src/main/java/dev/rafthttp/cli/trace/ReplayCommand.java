@@ -5,6 +5,7 @@ import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.tap.AccessOptions;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp replay}: sends the messages of a trace again. */
+/** {@code rafthttp trace replay}: sends the messages of a trace again. */
 @Command(
         name = "replay",
         description = "Sends the messages of a trace again, with the times between them: to a sidecar what its node has"
@@ -36,6 +37,9 @@ import picocli.CommandLine.Parameters;
             "1:a file cannot be read, or --to cannot be reached or refuses the messages",
             Commands.EXIT_2
         })
+@Examples("""
+        rafthttp trace replay --to http://127.0.0.1:2381 trace.gz
+        """)
 public final class ReplayCommand implements Callable<Integer> {
     private static final String TO = "--to";
     private static final String MEMBER_ID = "--member-id";
@@ -103,7 +107,7 @@ public final class ReplayCommand implements Callable<Integer> {
             out.println(replay);
             return 0;
         } catch (IOException e) {
-            err.println("rafthttp replay: " + e.getMessage());
+            err.println("rafthttp trace replay: " + e.getMessage());
             return 1;
         }
     }

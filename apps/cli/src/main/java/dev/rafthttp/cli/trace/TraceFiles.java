@@ -11,13 +11,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** The files of a trace that a command reads one after the other, the oldest first. */
-record TraceFiles(List<Path> paths) {
+public record TraceFiles(List<Path> paths) {
     /** For the help of the commands. */
-    static final String DESCRIPTION = "files that record has written, the oldest first: FILE.1 FILE";
+    public static final String DESCRIPTION = "files that trace record has written, the oldest first: FILE.1 FILE";
 
-    private static final String EXPECTED = "a file that record has written";
+    private static final String EXPECTED = "a file that trace record has written";
 
-    static TraceFiles of(List<String> names, ValidationErrors errors) {
+    /** Reads the arguments; what is wrong is added to the errors. */
+    public static TraceFiles of(List<String> names, ValidationErrors errors) {
         if (names.isEmpty()) {
             errors.missing("FILE", EXPECTED);
         }
@@ -32,7 +33,7 @@ record TraceFiles(List<Path> paths) {
      *
      * @throws IOException if one cannot be read. It names the file
      */
-    void read(TraceReader.Sink sink) throws IOException {
+    public void read(TraceReader.Sink sink) throws IOException {
         for (Path path : paths) {
             try (InputStream trace = Files.newInputStream(path)) {
                 TraceReader.read(trace, sink);

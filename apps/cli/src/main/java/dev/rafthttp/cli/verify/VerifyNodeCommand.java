@@ -4,6 +4,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.NetworkOptions;
@@ -40,6 +41,13 @@ import picocli.CommandLine.Parameters;
             "1:the node breaks a rule, or nothing could be seen; or the command cannot run, or was told to stop",
             Commands.EXIT_2
         })
+@Examples("""
+        # Start this, and then the node of member 1.
+        rafthttp verify-node --member-id 1 --cluster-id 1 --listen-node http://127.0.0.1:2411 \\
+            --peer 1=http://127.0.0.1:2410 --peer 2=http://127.0.0.1:2420 \\
+            --peer 3=http://127.0.0.1:2430 --patience 10s
+        rafthttp verify-node --list
+        """)
 public final class VerifyNodeCommand implements Callable<Integer> {
     private static final String PATIENCE = "--patience";
     static final String ENTRIES = "--entries";

@@ -3,6 +3,7 @@ package dev.rafthttp.kvstore.demo;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.kvstore.command.StopSignal;
@@ -29,6 +30,10 @@ import picocli.CommandLine.Spec;
             "1:the replicas differ, an acknowledged write is missing, or the store stood still",
             Commands.EXIT_2
         })
+@Examples("""
+        rafthttp demo
+        rafthttp demo --members 5 --keep
+        """)
 public final class DemoCommand implements Callable<Integer> {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -3,6 +3,7 @@ package dev.rafthttp.kvstore.node;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.kvstore.command.StopSignal;
 import java.util.concurrent.Callable;
@@ -19,6 +20,11 @@ import picocli.CommandLine.Mixin;
             Commands.EXIT_2,
             "3:the member was removed from the cluster: do not start it again"
         })
+@Examples("""
+        rafthttp node --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390 \\
+            --node http://127.0.0.1:2381 --data-dir a --listen-kv http://127.0.0.1:8001 \\
+            --kv-urls a=http://127.0.0.1:8001,b=http://127.0.0.1:8002
+        """)
 public final class NodeCommand implements Callable<Integer> {
     private final ValidationErrors errors;
     private final StopSignal stop;

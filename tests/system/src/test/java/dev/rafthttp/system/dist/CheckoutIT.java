@@ -84,7 +84,7 @@ class CheckoutIT {
     void shouldNotBuildForTheUsageOrTheVersion() {
         assertThat(rafthttp("help").stdout()).contains("usage: rafthttp");
         assertThat(rafthttp("version").stdout()).isEqualTo("rafthttp " + Distribution.VERSION + "\n");
-        assertThat(rafthttp("dmeo").stderr()).contains("there is no command 'dmeo'");
+        assertThat(rafthttp("dmeo").stderr()).contains("there is no command 'dmeo'; did you mean demo?");
 
         assertThat(home.resolve("target")).doesNotExist();
     }

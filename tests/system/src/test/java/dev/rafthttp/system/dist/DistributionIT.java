@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -99,7 +100,7 @@ class DistributionIT {
 
     @Test
     void shouldListTheOptionsWhenTheRelayIsAskedForHelp() throws Exception {
-        Result result = rafthttp("relay", "--help");
+        Result result = rafthttp("help", "relay");
 
         assertThat(result.status()).isZero();
         assertThat(result.stdout()).contains("Usage: rafthttp relay", "--targets");
@@ -113,6 +114,35 @@ class DistributionIT {
         assertThat(result.status()).isZero();
         assertThat(result.stdout()).contains("--members");
         assertThat(result.stderr()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "realy, relay",
+        "rely, relay",
+        "relays, relay",
+        "sidekar, sidecar",
+        "verify, verify-node",
+        "record, trace record"
+    })
+    void shouldSuggestACommandWhenOneIsMisspelt(String given, String meant) throws Exception {
+        assertThat(rafthttp(given))
+                .isEqualTo(new Result(
+                        2, "", "rafthttp: there is no command '" + given + "'; did you mean " + meant + "?\n"));
+    }
+
+    @Test
+    void shouldCompleteCommandsAndOptionsWhenBashHasReadTheScript() throws Exception {
+        Path script = Files.writeString(
+                folder.resolve("completion"), rafthttp("completion", "bash").stdout());
+        String tabs = """
+                source "$0"
+                tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; echo "${COMPREPLY[@]}"; }
+                tab rafthttp dem; tab rafthttp trace est; tab rafthttp relay --listen-up; tab rafthttp help sid
+                """;
+
+        assertThat(Command.of("bash", "-c", tabs, script).run().stdout())
+                .isEqualTo("demo\nestimate\n--listen-uplink\nsidecar\n");
     }
 
     /** So far it comes only with the disk's native library, which is unpacked before anything is asked of the disk. */
