@@ -10,7 +10,7 @@ public enum DropReason {
     NO_ROUTE("no_route"),
     /** It waited for a stream, and the next dial failed. */
     STREAM_LOST("stream_lost"),
-    /** It was to be posted, but there was no connection to the peer, so nothing of it was written. */
+    /** There was no connection to the peer for its post, or for the stream of its group, so nothing of it was written. */
     UNREACHABLE("unreachable"),
     /** The peer answered a {@code POST} with something other than success. */
     REFUSED("refused"),
@@ -33,14 +33,17 @@ public enum DropReason {
     /** Raft only sends its type to itself, such as MsgHup, MsgBeat and MsgUnreachable. */
     LOCAL_TYPE("local_type"),
     /**
-     * It came on a stream or post for other types: a msgapp stream carries only MsgApp, and the post of a snapshot only
+     * It came on a stream or post for other types: a msgapp stream carries only MsgApp, in groups also MsgProp and MsgSnap, and the post of a snapshot only
      * MsgSnap.
      */
     WRONG_LANE("wrong_lane"),
     /** The number of its type is unknown, and Raft has not {@linkplain RaftCallback#acceptsUnknownTypes asked for} such messages. */
     UNKNOWN_TYPE("unknown_type"),
     /** It has zero bytes. */
-    EMPTY("empty");
+    EMPTY("empty"),
+
+    /** It belongs to a group, and the peer takes none: it is etcd, a relay or a remote, or its callback is no {@link GroupCallback}. */
+    GROUPS_UNSUPPORTED("groups_unsupported");
 
     private final String label;
 

@@ -4,7 +4,7 @@ import dev.rafthttp.raftpb.MessageType;
 
 /** One of the three ways to a peer. */
 public enum Lane {
-    /** The msgappv2 stream: MsgApp only. etcd's {@code streamMsgAppV2}. */
+    /** The msgappv2 stream: MsgApp, and in groups all types that carry data. etcd's {@code streamMsgAppV2}. */
     MSGAPP("msgapp"),
     /** The message stream: every type. etcd's {@code streamMessage}. */
     MESSAGE("message"),
@@ -27,6 +27,13 @@ public enum Lane {
             case MsgSnap -> PIPELINE;
             default -> MESSAGE;
         };
+    }
+
+    /** The lane of a type of messages in a group. There is no fallback, so all of them keep their order. */
+    public static Lane inGroup(MessageType type) {
+        return type == MessageType.MsgApp || type == MessageType.MsgProp || type == MessageType.MsgSnap
+                ? MSGAPP
+                : MESSAGE;
     }
 
     /** The name in logs, metrics and JSON. */

@@ -46,6 +46,22 @@ public interface RaftTransport extends AutoCloseable {
     void send(List<Message> messages);
 
     /**
+     * Sends a message of one of many groups, over the same connections as all others. Neither blocks nor throws. The peer's callback must
+     * be a {@link GroupCallback}.
+     *
+     * <p>Groups share a stream fairly by bytes, and each has a queue of its own. A message that cannot be queued is dropped and counted.
+     * It is reported with {@link GroupCallback#reportDropped}, or in an outage with {@link RaftCallback#reportUnreachable}. A MsgSnap is
+     * reported as finished when the peer has read it.
+     *
+     * <p>The messages that one thread sends to one group and peer arrive in order if they have the same {@linkplain Lane#inGroup lane}.
+     * Each arrives at most once, and unchanged. There is no order between groups.
+     */
+    void send(Envelope envelope);
+
+    /** Sends envelopes as a batch, as {@link #send(List)} does. A round of heartbeats is cheapest in one call. */
+    void sendAll(List<Envelope> envelopes);
+
+    /**
      * Sends a snapshot with its data, on connections of its own; etcd's {@code SendSnapshot}. Does not block. It waits in a queue while
      * the configured number of snapshots is being sent, and keeps to the {@linkplain #setSnapshotRate rate limit}.
      *
@@ -88,6 +104,19 @@ public interface RaftTransport extends AutoCloseable {
      * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1
      */
     CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
+
+    /**
+     * Sends the snapshot of a group, as {@link #sendSnapshot(Message, SeekableByteChannel)} does, with these differences. It goes only as
+     * an upload, to a peer whose callback is a {@link GroupCallback}. Up to 4,096 snapshots to one peer may wait, eight of each group;
+     * peers take turns. The result is reported with {@link GroupCallback#reportSnapshot(Envelope, SnapshotStatus)} only.
+     */
+    CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data);
+
+    /** Sends the snapshot of a group from a file, as {@link #sendSnapshot(Message, Path)} does. */
+    CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data);
+
+    /** Sends the snapshot of a group from a stream, as {@link #sendSnapshot(Message, InputStream, long)} does. */
+    CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size);
 
     /**
      * Limits the bytes per second of all snapshots that this transport sends, together. It applies at once, also to those under way.

@@ -10,6 +10,7 @@ import java.util.OptionalLong;
  * How far a snapshot with data has come, while it is sent or received.
  *
  * @param outbound whether this member sends it
+ * @param group that it belongs to, or {@link Envelope#NO_GROUP}
  * @param term of the snapshot, unsigned
  * @param index of the last entry in it, unsigned
  * @param state what happens now
@@ -22,6 +23,7 @@ import java.util.OptionalLong;
  */
 public record SnapshotProgress(
         boolean outbound,
+        long group,
         long term,
         long index,
         State state,

@@ -1,5 +1,6 @@
 package dev.rafthttp.spi;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +34,8 @@ import java.util.stream.Stream;
 public final class FileSnapshotStore implements SnapshotStore {
     private static final String TEMPORARY_PREFIX = "receiving-";
     private static final String TEMPORARY_SUFFIX = ".tmp";
-    private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
+    private static final Pattern NAME =
+            Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** How much is written before the free space is looked at again. */
@@ -49,6 +51,7 @@ public final class FileSnapshotStore implements SnapshotStore {
 
     private final Path folder;
     private final long maxBytes;
+    private final long group;
 
     /** As {@link #FileSnapshotStore(Path, long)}, without a quota. */
     public FileSnapshotStore(Path folder) {
@@ -63,6 +66,7 @@ public final class FileSnapshotStore implements SnapshotStore {
      */
     public FileSnapshotStore(Path folder, long maxBytes) {
         this.maxBytes = maxBytes;
+        this.group = Envelope.NO_GROUP;
         try {
             SafeFiles.createFolder(folder);
             // By its one name, without "." and links: servers of files refuse, or complain of, any other.
@@ -72,6 +76,18 @@ public final class FileSnapshotStore implements SnapshotStore {
             throw new UncheckedIOException(
                     "cannot keep snapshots in " + folder.toAbsolutePath() + ": " + e.getMessage(), e);
         }
+    }
+
+    private FileSnapshotStore(FileSnapshotStore whole, long group) {
+        this.folder = whole.folder;
+        this.maxBytes = whole.maxBytes;
+        this.group = group;
+    }
+
+    /** A view of one group's snapshots. It shares the folder and the quota, and costs nothing to make. */
+    @Override
+    public FileSnapshotStore ofGroup(long id) {
+        return new FileSnapshotStore(this, id);
     }
 
     private void removeLeftovers() throws IOException {
@@ -164,7 +180,8 @@ public final class FileSnapshotStore implements SnapshotStore {
      */
     public long freeBytes() throws IOException {
         FileStore disk = Files.getFileStore(folder);
-        return Math.max(0, Math.min(disk.getUsableSpace() - keptFree(disk), maxBytes - storedBytes()));
+        long ofQuota = maxBytes == Long.MAX_VALUE ? maxBytes : maxBytes - storedBytes();
+        return Math.max(0, Math.min(disk.getUsableSpace() - keptFree(disk), ofQuota));
     }
 
     private long storedBytes() throws IOException {
@@ -207,19 +224,29 @@ public final class FileSnapshotStore implements SnapshotStore {
     /**
      * The data of one snapshot in the folder.
      *
+     * @param group unsigned, or {@link Envelope#NO_GROUP}
      * @param term unsigned
      * @param index unsigned
      * @param bytes its size
      * @param stored when its last byte was written
      */
-    public record Stored(long term, long index, long bytes, Instant stored) {}
+    public record Stored(long group, long term, long index, long bytes, Instant stored) {}
 
     /**
-     * Lists the data that is stored completely, by term and then by index.
+     * Lists the data of this store's group that is stored completely, by term and then by index.
      *
      * @throws IOException if the folder cannot be read
      */
     public List<Stored> list() throws IOException {
+        return listAllGroups().stream().filter(each -> each.group == group).toList();
+    }
+
+    /**
+     * Lists all data in the folder that is stored completely: that of no group first, then by group, term and index.
+     *
+     * @throws IOException if the folder cannot be read
+     */
+    public List<Stored> listAllGroups() throws IOException {
         List<Stored> all = new ArrayList<>();
         try (Stream<Path> files = Files.list(folder)) {
             for (Path file : files.sorted().toList()) {
@@ -227,8 +254,11 @@ public final class FileSnapshotStore implements SnapshotStore {
                 try {
                     if (name.matches()) {
                         all.add(new Stored(
-                                HexFormat.fromHexDigitsToLong(name.group(1)),
+                                name.group(1) == null
+                                        ? Envelope.NO_GROUP
+                                        : HexFormat.fromHexDigitsToLong(name.group(1)),
                                 HexFormat.fromHexDigitsToLong(name.group(2)),
+                                HexFormat.fromHexDigitsToLong(name.group(3)),
                                 Files.size(file),
                                 Files.getLastModifiedTime(file).toInstant()));
                     }
@@ -247,10 +277,11 @@ public final class FileSnapshotStore implements SnapshotStore {
 
     /**
      * The file of snapshot data, whether or not there is one: {@code {term}-{index}.snap.db}, both as 16 hexadecimal digits, so
-     * that the names stand in order and lead nowhere else.
+     * that the names stand in order and lead nowhere else. In a group the name begins with {@code group-{id}-}.
      */
     public Path path(long term, long index) {
         HexFormat hex = HexFormat.of();
-        return folder.resolve(hex.toHexDigits(term) + "-" + hex.toHexDigits(index) + ".snap.db");
+        String prefix = group == Envelope.NO_GROUP ? "" : "group-" + hex.toHexDigits(group) + "-";
+        return folder.resolve(prefix + hex.toHexDigits(term) + "-" + hex.toHexDigits(index) + ".snap.db");
     }
 }

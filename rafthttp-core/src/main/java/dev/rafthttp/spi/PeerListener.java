@@ -52,6 +52,16 @@ public interface PeerListener {
         dropped(lane, type, reason);
     }
 
+    /** A message of a group to the peer was dropped. Unless it is overridden, it is counted as any other. */
+    default void dropped(Lane lane, long group, MessageType type, DropReason reason) {
+        dropped(lane, type, reason);
+    }
+
+    /** A message of a group from the peer was dropped. Unless it is overridden, it is counted as any other. */
+    default void droppedReceived(Lane lane, long group, MessageType type, DropReason reason) {
+        droppedReceived(lane, type, reason);
+    }
+
     /** A stream or post failed, and nobody knows whether the peer has these messages. */
     default void inDoubt(Lane lane, long messages) {}
 

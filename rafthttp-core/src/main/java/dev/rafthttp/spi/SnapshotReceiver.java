@@ -1,6 +1,8 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -57,6 +59,16 @@ public interface SnapshotReceiver {
         try (InputStream in = Files.newInputStream(data)) {
             return receive(snapshot, in);
         }
+    }
+
+    /**
+     * Takes one snapshot of a group, as {@link #receive(Message, Path)} does. These always come as uploads, and only if the transport's
+     * callback is a {@link GroupCallback}. Two groups may have snapshots of the same term and index.
+     *
+     * @throws SnapshotStoreException unless it is overridden
+     */
+    default CompletionStage<Void> receive(Envelope snapshot, Path data) throws Exception {
+        throw new SnapshotStoreException(new IOException("the snapshots of groups are not stored here"));
     }
 
     /**

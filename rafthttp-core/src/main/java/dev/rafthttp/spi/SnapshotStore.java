@@ -1,5 +1,6 @@
 package dev.rafthttp.spi;
 
+import dev.rafthttp.Envelope;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -45,4 +46,17 @@ public interface SnapshotStore {
      * @throws IOException if it cannot be read
      */
     InputStream open(long term, long index) throws IOException;
+
+    /**
+     * The store of one group's snapshots, which are apart from those of this store and of all other groups. Called for each snapshot.
+     *
+     * @param group unsigned. For {@link dev.rafthttp.Envelope#NO_GROUP} it is the store of the snapshots of no group
+     * @throws IOException unless it is overridden, or the group is none
+     */
+    default SnapshotStore ofGroup(long group) throws IOException {
+        if (group != Envelope.NO_GROUP) {
+            throw new IOException(getClass().getName() + " does not store the snapshots of groups");
+        }
+        return this;
+    }
 }

@@ -1,5 +1,7 @@
 package dev.rafthttp.spi;
 
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +42,7 @@ final class StoringReceiver implements SnapshotReceiver {
 
     private record Claim(Place place, Sender sender) {}
 
-    private record Place(long term, long index) {}
+    private record Place(long group, long term, long index) {}
 
     /** @param term in which the member was the leader */
     private record Sender(long member, long term) {}
@@ -51,22 +54,47 @@ final class StoringReceiver implements SnapshotReceiver {
 
     @Override
     public CompletionStage<Void> receive(Message snapshot, InputStream data) throws Exception {
-        return receive(snapshot, claim -> store.save(claim.place.term, claim.place.index, checkedAtEnd(data, claim)));
+        return receive(
+                snapshot.getFrom(),
+                Envelope.NO_GROUP,
+                snapshot,
+                claim -> store.save(claim.place.term, claim.place.index, checkedAtEnd(data, claim)),
+                () -> callback.process(snapshot));
     }
 
     @Override
     public CompletionStage<Void> receive(Message snapshot, Path data) throws Exception {
-        return receive(snapshot, claim -> store.save(claim.place.term, claim.place.index, data));
+        return receive(
+                snapshot.getFrom(),
+                Envelope.NO_GROUP,
+                snapshot,
+                claim -> store.save(claim.place.term, claim.place.index, data),
+                () -> callback.process(snapshot));
+    }
+
+    @Override
+    public CompletionStage<Void> receive(Envelope snapshot, Path data) throws Exception {
+        if (!(callback instanceof GroupCallback groups)) {
+            return SnapshotReceiver.super.receive(snapshot, data);
+        }
+        return receive(
+                snapshot.peer().value(),
+                snapshot.group(),
+                snapshot.message(),
+                claim -> store.ofGroup(snapshot.group()).save(claim.place.term, claim.place.index, data),
+                () -> groups.process(snapshot));
     }
 
     private interface Saving {
         void save(Claim claim) throws IOException;
     }
 
-    private CompletionStage<Void> receive(Message snapshot, Saving saving) throws Exception {
+    private CompletionStage<Void> receive(
+            long member, long group, Message snapshot, Saving saving, Callable<CompletionStage<Void>> toRaft)
+            throws Exception {
         SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
-        Place place = new Place(metadata.getTerm(), metadata.getIndex());
-        Sender sender = new Sender(snapshot.getFrom(), snapshot.getTerm());
+        Place place = new Place(group, metadata.getTerm(), metadata.getIndex());
+        Sender sender = new Sender(member, snapshot.getTerm());
         Claim claim = new Claim(place, sender);
         Sender before = senderOf(place);
         if (before != null && !isStored(place)) {
@@ -83,7 +111,7 @@ final class StoringReceiver implements SnapshotReceiver {
             end(claim);
         }
         try {
-            return callback.process(snapshot).whenComplete((taken, failure) -> {
+            return toRaft.call().whenComplete((taken, failure) -> {
                 if (failure != null && isFirst) {
                     forget(claim);
                 }
@@ -98,7 +126,9 @@ final class StoringReceiver implements SnapshotReceiver {
 
     private boolean isStored(Place place) throws SnapshotStoreException {
         try {
-            store.open(place.term, place.index).close();
+            (place.group == Envelope.NO_GROUP ? store : store.ofGroup(place.group))
+                    .open(place.term, place.index)
+                    .close();
             return true;
         } catch (NoSuchFileException deleted) {
             return false;

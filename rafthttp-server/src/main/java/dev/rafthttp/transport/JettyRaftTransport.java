@@ -4,6 +4,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -127,6 +128,16 @@ public final class JettyRaftTransport implements RaftTransport {
     }
 
     @Override
+    public void send(Envelope envelope) {
+        transport.send(envelope);
+    }
+
+    @Override
+    public void sendAll(List<Envelope> envelopes) {
+        transport.sendAll(envelopes);
+    }
+
+    @Override
     public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
         return transport.sendSnapshot(message, data);
     }
@@ -139,6 +150,21 @@ public final class JettyRaftTransport implements RaftTransport {
     @Override
     public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
         return transport.sendSnapshot(message, data, size);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data) {
+        return transport.sendSnapshot(snapshot, data);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data) {
+        return transport.sendSnapshot(snapshot, data);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
+        return transport.sendSnapshot(snapshot, data, size);
     }
 
     @Override
@@ -296,7 +322,7 @@ public final class JettyRaftTransport implements RaftTransport {
             return this;
         }
 
-        /** How many snapshots are sent at a time, to all peers together: 1 to 16. Further ones wait in order. Default 4. */
+        /** How many snapshots are sent at a time, to all peers together: 1 to 16. Further ones wait, and peers take turns. Default 4. */
         public Builder concurrentSnapshots(int count) {
             config.concurrentSnapshots(count);
             return this;
@@ -546,6 +572,15 @@ public final class JettyRaftTransport implements RaftTransport {
          */
         public Builder probeInterval(Duration interval) {
             config.probeInterval(interval);
+            return this;
+        }
+
+        /**
+         * How long the heartbeat of a group, or its response, may wait for those of other groups, to share a write with them: 0 to 1 s. It pays
+         * if the groups tick at different times. Default 0: only what is already queued is merged.
+         */
+        public Builder heartbeatCoalescing(Duration maxDelay) {
+            config.heartbeatCoalescing(maxDelay);
             return this;
         }
 

@@ -7,14 +7,18 @@ import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Extensions;
+import dev.rafthttp.internal.peer.GroupWindow;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.StreamType;
+import java.io.ByteArrayOutputStream;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.Locale;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -25,6 +29,8 @@ import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.BufferUtil;
+import org.jspecify.annotations.Nullable;
 
 /** Posts the batches of one stream. Any thread. */
 final class HttpBatches implements BatchSender.Transport {
@@ -38,6 +44,7 @@ final class HttpBatches implements BatchSender.Transport {
     private final URI url;
     private final Extensions offer;
     private final String id = UUID.randomUUID().toString();
+    private volatile boolean hasGroups;
 
     HttpBatches(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url, Extensions offer) {
         this.offer = offer;
@@ -51,6 +58,7 @@ final class HttpBatches implements BatchSender.Transport {
     @Override
     public Cancellable post(Batch batch, BatchSender.Outcome outcome) {
         ResponseText text = new ResponseText();
+        ByteArrayOutputStream window = new ByteArrayOutputStream(0);
         AbortableRequest request = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
                 .method(HttpMethod.POST)
@@ -76,24 +84,38 @@ final class HttpBatches implements BatchSender.Transport {
                         AnyHostClient.closeAfter(response);
                     }
                 })
-                .onResponseContent((response, content) -> text.add(content)));
-        request.send(result -> ended(batch, result, text, outcome));
+                .onResponseContent((response, content) -> {
+                    if (!isAccepted(response)) {
+                        text.add(content);
+                    } else if (window.size() <= GroupWindow.MAX_BYTES) {
+                        window.writeBytes(BufferUtil.toArray(content));
+                    }
+                }));
+        request.send(result -> ended(batch, result, text, ByteBuffer.wrap(window.toByteArray()), outcome));
         return () -> request.abort(new PeerUnreachableException("the stream has been closed"));
     }
 
     private boolean isAccepted(Response response) {
         return ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204)
+                || (response.getHeaders().contains(Protocol.ACK)
+                        && ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.OK_200))
                 || ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.ACCEPTED_202);
     }
 
-    private void ended(Batch batch, Result result, ResponseText text, BatchSender.Outcome outcome) {
+    private void ended(Batch batch, Result result, ResponseText text, ByteBuffer body, BatchSender.Outcome outcome) {
         Response response = result.getResponse();
         if (result.isSucceeded() && isAccepted(response)) {
             if (batch.position() == Batch.Position.FIRST) {
                 ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
-                outcome.negotiated(offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token)));
+                Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
+                hasGroups = agreed.hasGroups();
+                outcome.negotiated(agreed);
             }
-            accepted(response, outcome);
+            try {
+                accepted(response, hasGroups ? GroupWindow.decode(body, Set.of()) : null, outcome);
+            } catch (PeerUnreachableException impossible) {
+                outcome.refused(impossible);
+            }
         } else if (response.getStatus() == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(new FrameTooLargeException(
                     url + " does not take a body of " + batch.body().remaining() + " bytes (413)"));
@@ -105,14 +127,17 @@ final class HttpBatches implements BatchSender.Transport {
         }
     }
 
-    private void accepted(Response response, BatchSender.Outcome outcome) {
+    private void accepted(Response response, @Nullable GroupWindow window, BatchSender.Outcome outcome) {
         String header = response.getHeaders().get(Protocol.ACK);
         Matcher ack = ACK.matcher(String.valueOf(header));
         if (ack.matches()) {
             outcome.responded(new Batch.Response(
                     new Acknowledgement(
-                            Long.parseLong(ack.group(1)), Long.parseLong(ack.group(2)), Long.parseLong(ack.group(3))),
-                    response.getStatus() == HttpStatus.NO_CONTENT_204));
+                            Long.parseLong(ack.group(1)),
+                            Long.parseLong(ack.group(2)),
+                            Long.parseLong(ack.group(3)),
+                            window),
+                    response.getStatus() != HttpStatus.ACCEPTED_202));
         } else {
             outcome.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url + " responds with "
                     + Protocol.ACK + " " + LogText.quoted(header) + ": expected three numbers"));

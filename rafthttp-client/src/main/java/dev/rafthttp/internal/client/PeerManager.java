@@ -1,6 +1,8 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -22,6 +24,7 @@ import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -206,6 +209,39 @@ public class PeerManager implements RaftTransport {
         }
     }
 
+    @Override
+    public void send(Envelope envelope) {
+        PeerConnections to = peers.find(envelope.peer().value());
+        if (to == null) {
+            droppedForUnknown(envelope);
+        } else if (to.peer().enqueue(envelope)) {
+            to.peer().flush(envelope);
+        }
+    }
+
+    @Override
+    public void sendAll(List<Envelope> envelopes) {
+        PeerTable table = peers;
+        try {
+            for (Envelope envelope : envelopes) {
+                PeerConnections to = table.find(envelope.peer().value());
+                if (to == null) {
+                    droppedForUnknown(envelope);
+                } else {
+                    to.peer().enqueue(envelope);
+                }
+            }
+        } finally {
+            for (Envelope envelope : envelopes) {
+                PeerConnections to =
+                        envelope == null ? null : table.find(envelope.peer().value());
+                if (to != null) {
+                    to.peer().flush(envelope);
+                }
+            }
+        }
+    }
+
     /** Sends a message; false if it has been dropped at once. */
     boolean offer(Message message) {
         PeerConnections to = peers.find(message.getTo());
@@ -228,34 +264,64 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public CompletionStage<Void> sendSnapshot(Message message, Path data) {
+        return sendSnapshot(message.getTo(), Envelope.NO_GROUP, message, data);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data) {
+        return sendSnapshot(snapshot.peer().value(), snapshot.group(), snapshot.message(), data);
+    }
+
+    private CompletionStage<Void> sendSnapshot(long to, long group, Message message, Path data) {
         checkSnapshot(message, 0);
         try {
-            return sendSnapshot(message, SeekableData.open(data));
+            return sendSnapshot(to, group, message, SeekableData.open(data));
         } catch (IOException e) {
-            return CompletableFuture.failedStage(unreadable(message, e));
+            return CompletableFuture.failedStage(unreadable(to, group, message, e));
         }
     }
 
     @Override
     public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
+        return sendSnapshot(message.getTo(), Envelope.NO_GROUP, message, data);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data) {
+        return sendSnapshot(snapshot.peer().value(), snapshot.group(), snapshot.message(), data);
+    }
+
+    private CompletionStage<Void> sendSnapshot(long to, long group, Message message, SeekableByteChannel data) {
         checkSnapshot(message, 0);
         try {
-            return sendSnapshot(message, new SeekableData(data), data.size());
+            return sendSnapshot(to, group, message, new SeekableData(data), data.size());
         } catch (IOException e) {
-            return SnapshotSender.unsent(data, unreadable(message, e));
+            return SnapshotSender.unsent(data, unreadable(to, group, message, e));
         }
     }
 
     @Override
     public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
+        return sendSnapshot(message.getTo(), Envelope.NO_GROUP, message, data, size);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
+        return sendSnapshot(snapshot.peer().value(), snapshot.group(), snapshot.message(), data, size);
+    }
+
+    /** @param to may be 0, which no envelope can hold */
+    private CompletionStage<Void> sendSnapshot(long to, long group, Message message, InputStream data, long size) {
         checkSnapshot(message, size);
-        PeerConnections peer = peers.find(message.getTo());
+        PeerConnections peer = peers.find(to);
         if (peer != null) {
-            return peer.snapshots().send(message, data, size);
+            return peer.snapshots().send(group, message, data, size);
         }
-        droppedForUnknown(message);
+        if (to != 0) {
+            droppedForUnknown(new Envelope(new MemberId(to), group, message));
+        }
         return SnapshotSender.unsent(
-                data, new PeerUnreachableException("member " + new MemberId(message.getTo()) + " is not a peer"));
+                data, new PeerUnreachableException("member " + Long.toHexString(to) + " is not a peer"));
     }
 
     private static void checkSnapshot(Message message, long size) {
@@ -266,13 +332,12 @@ public class PeerManager implements RaftTransport {
         }
     }
 
-    private RaftTransportException unreadable(Message message, IOException cause) {
-        if (message.getTo() != 0) {
-            environment.reports().snapshot(new MemberId(message.getTo()), SnapshotStatus.FAILURE);
+    private RaftTransportException unreadable(long to, long group, Message message, IOException cause) {
+        if (to != 0) {
+            environment.reports().snapshot(new Envelope(new MemberId(to), group, message), SnapshotStatus.FAILURE);
         }
         return new PeerUnreachableException(
-                "the data of the snapshot to member " + Long.toHexString(message.getTo()) + " cannot be read: " + cause,
-                cause);
+                "the data of the snapshot to member " + Long.toHexString(to) + " cannot be read: " + cause, cause);
     }
 
     @Override
@@ -287,19 +352,26 @@ public class PeerManager implements RaftTransport {
 
     /** Counts and reports a message to a member that is not a peer. */
     private void droppedForUnknown(Message message) {
-        if (message.getTo() == 0) {
-            return;
+        if (message.getTo() != 0) {
+            droppedForUnknown(new Envelope(new MemberId(message.getTo()), Envelope.NO_GROUP, message));
         }
-        MemberId to = new MemberId(message.getTo());
-        if (message.getType() == MessageType.MsgSnap) {
-            environment.reports().snapshot(to, SnapshotStatus.FAILURE);
+    }
+
+    private void droppedForUnknown(Envelope envelope) {
+        MemberId to = envelope.peer();
+        MessageType type = envelope.message().getType();
+        if (type == MessageType.MsgSnap) {
+            environment.reports().snapshot(envelope, SnapshotStatus.FAILURE);
         }
-        environment.listeners().droppedForUnknown(to, message.getType());
+        if (envelope.group() != Envelope.NO_GROUP) {
+            environment.reports().dropped(to, envelope.group(), DropReason.UNKNOWN_PEER);
+        }
+        environment.listeners().droppedForUnknown(to, envelope.group(), type);
         long suppressed = unknownPeerLog.acquire();
         if (suppressed >= 0) {
             LOG.warn(
                     "dropped {} to member {}, which is not a peer; {} more to unknown members since the last such line",
-                    message.getType(),
+                    LogText.typeIn(envelope.group(), type),
                     to,
                     suppressed);
         }

@@ -93,12 +93,22 @@ final class PushStream implements DialledStream, StreamSink {
                 .onResponseHeaders(this::answered)
                 .onResponseContent((response, content) -> {
                     if (acknowledgements != null) {
-                        acknowledgements.read(content);
+                        read(acknowledgements, content);
                     } else {
                         refusal.add(content);
                     }
                 })
                 .onResponseSuccess(this::responseEnded));
+    }
+
+    private void read(AcknowledgementReader reader, ByteBuffer content) {
+        try {
+            if (closeCause.get() == null) {
+                reader.read(content);
+            }
+        } catch (PeerUnreachableException impossible) {
+            close(impossible);
+        }
     }
 
     @Override
@@ -148,7 +158,7 @@ final class PushStream implements DialledStream, StreamSink {
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
         OutboundStream stream = peer.attach(type, this, agreed);
         attached = stream;
-        acknowledgements = new AcknowledgementReader(agreed.hasFullAcks(), stream::acknowledged);
+        acknowledgements = new AcknowledgementReader(agreed, stream::acknowledged);
         Throwable cause = closeCause.get();
         if (cause == null) {
             listener.opened();

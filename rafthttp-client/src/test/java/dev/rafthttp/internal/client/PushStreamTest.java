@@ -62,7 +62,7 @@ class PushStreamTest {
                                     "Transfer-Encoding: chunked",
                                     "Content-Type: application/octet-stream",
                                     "Expect: 100-continue",
-                                    "X-Rafthttp-Extensions: full-acks, quiet, crc32c",
+                                    "X-Rafthttp-Extensions: full-acks, quiet, groups, crc32c",
                                     "X-Rafthttp-Dial: " + (request.equals(STREAM_MSGAPP) ? 1 : 2),
                                     "X-Server-From: a1",
                                     "X-Server-Version: 3.6.0",

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The array grows with the bytes that arrive, to at most twice their number. It is allocated whole at once only if this
  * stream has already brought a body as large.
  */
-abstract class AbstractFrameDecoder implements FrameDecoder {
+public abstract class AbstractFrameDecoder implements FrameDecoder {
     /** The first size of a body's array: about as much as one read brings. */
     private static final int FIRST_BYTES = 64 << 10;
 
@@ -47,6 +47,9 @@ abstract class AbstractFrameDecoder implements FrameDecoder {
 
     /** The memory that the decoded part of the current frame takes. */
     private long decodedBytes;
+
+    /** The state of the group that the current frame belongs to; null if it belongs to none. */
+    private @Nullable AppendState group;
 
     /** Bytes consumed in earlier calls. */
     private long offset;
@@ -72,6 +75,11 @@ abstract class AbstractFrameDecoder implements FrameDecoder {
 
     @Override
     public final void decode(ByteBuffer input, FrameSink out) {
+        decode(input, out, null);
+    }
+
+    /** @param groups takes the steps instead, on a stream with groups */
+    final void decode(ByteBuffer input, FrameSink out, @Nullable GroupDecoder groups) {
         if (collected == 0 && isAtFrameBoundary()) {
             // The caller reads on only when Raft has the last message.
             charge.release();
@@ -81,7 +89,7 @@ abstract class AbstractFrameDecoder implements FrameDecoder {
         at = start;
         end = input.limit();
         try {
-            while (step(out)) {
+            while (groups == null ? step(out) : groups.step()) {
                 // Each step reads one atom.
             }
             input.position(at);
@@ -117,6 +125,24 @@ abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private int remaining() {
         return end - at;
+    }
+
+    /** The next frame belongs to a group, or with null to none. */
+    final void enterGroup(@Nullable AppendState state) {
+        group = state;
+    }
+
+    final boolean isInGroup() {
+        return group != null;
+    }
+
+    final AppendState stateOr(AppendState own) {
+        return group == null ? own : group;
+    }
+
+    /** As {@link #nextByte}, but the byte is not consumed. */
+    final int peekByte() {
+        return at == end ? -1 : in.get(at) & 0xFF;
     }
 
     /** The next byte, 0 to 255, or -1 if the input ends here. */

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.BlockHeader.Kind;
@@ -85,11 +86,12 @@ public final class BlockDecoder implements FrameDecoder {
     @Override
     public void decode(ByteBuffer in, FrameSink out) {
         sink.next = out;
-        if (sink.isPaused && !verified.hasRemaining()) {
-            // Raft has taken the last message, whose memory this gives back.
+        boolean wasPaused = sink.isPaused;
+        sink.isPaused = false;
+        if (wasPaused && !verified.hasRemaining()) {
+            // Raft has taken the last message, whose memory this gives back. A frame may also have more messages.
             frames.decode(verified, sink);
         }
-        sink.isPaused = false;
         // The caller has moved to a thread that may take long, if it had to.
         boolean mayTakeLong = hasYielded;
         hasYielded = false;
@@ -243,6 +245,12 @@ public final class BlockDecoder implements FrameDecoder {
         @Override
         public boolean message(Message message, int encodedBytes) {
             isPaused = !Objects.requireNonNull(next).message(message, encodedBytes);
+            return !isPaused;
+        }
+
+        @Override
+        public boolean envelope(Envelope envelope, int encodedBytes) {
+            isPaused = !Objects.requireNonNull(next).envelope(envelope, encodedBytes);
             return !isPaused;
         }
 

@@ -74,6 +74,7 @@ public final class FrameBuffer {
     /** The size of protobuf's own buffer. A heartbeat or a vote fits into it. */
     private static final int MESSAGE_BYTES = 256;
 
+    private static final int MAX_VARINT_BYTES = 10;
     private static final int GROUP_BITS = 7;
     private static final int GROUP_MASK = 0x7F;
     private static final int MORE_GROUPS = 0x80;
@@ -127,6 +128,12 @@ public final class FrameBuffer {
     void putByte(int value) {
         ensureCapacity(1);
         array[position++] = (byte) value;
+    }
+
+    /** Puts an unsigned varint, as protobuf writes it. */
+    void putVarint(long value) {
+        ensureCapacity(MAX_VARINT_BYTES);
+        position = putVarint(array, position, value);
     }
 
     /** Puts a u64, big-endian. */
@@ -193,8 +200,12 @@ public final class FrameBuffer {
 
     /** Puts a tag and a varint, and returns the index behind them. */
     private static int putField(byte[] to, int from, byte tag, long value) {
+        to[from] = tag;
+        return putVarint(to, from + 1, value);
+    }
+
+    private static int putVarint(byte[] to, int from, long value) {
         int at = from;
-        to[at++] = tag;
         long left = value;
         while ((left & ~GROUP_MASK) != 0) {
             to[at++] = (byte) (left | MORE_GROUPS);

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.codec;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 
@@ -62,6 +63,15 @@ public interface FrameDecoder extends AutoCloseable {
          * @return whether to continue. If false, nothing more is decoded in this call
          */
         boolean message(Message message, int encodedBytes);
+
+        /**
+         * Takes a message of a group, as {@link #message} does. Only a {@link GroupDecoder} calls it.
+         *
+         * @param encodedBytes the size of its frame without the prefix; 0 for a repeated heartbeat
+         */
+        default boolean envelope(Envelope envelope, int encodedBytes) {
+            throw new UnsupportedOperationException(getClass().getName() + " takes no groups");
+        }
 
         /** Takes a link heartbeat. */
         void linkHeartbeat();

@@ -169,6 +169,16 @@ public final class MemoryBudget {
             }
         }
 
+        /** Gives back what is not needed for a use of {@code total} bytes. Not while another thread may close. */
+        public void shrinkTo(long total) {
+            long spare = Math.min(taken.get(), (covered - total) / FREE_BYTES * FREE_BYTES);
+            if (spare > 0) {
+                covered -= spare;
+                taken.addAndGet(-spare);
+                giveBack(spare);
+            }
+        }
+
         /** Gives back everything that was taken. */
         public void release() {
             if (covered > freeBytes) {

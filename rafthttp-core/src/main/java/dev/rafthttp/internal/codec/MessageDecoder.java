@@ -35,7 +35,7 @@ public final class MessageDecoder extends AbstractFrameDecoder {
         builder.clear();
         int frameBytes = Long.BYTES + length;
         length = NO_LENGTH;
-        if (MessageEncoder.isLinkHeartbeat(message)) {
+        if (MessageEncoder.isLinkHeartbeat(message) && !isInGroup()) {
             giveLinkHeartbeat(out);
             return true;
         }

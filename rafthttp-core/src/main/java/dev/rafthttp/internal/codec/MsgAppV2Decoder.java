@@ -16,10 +16,7 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     /** A list that has grown beyond this, for a frame with very many entries, is not used again. */
     private static final int KEPT_ENTRIES = 1 << 14;
 
-    private final long local;
-    private final long remote;
-    private long term;
-    private long index;
+    private final AppendState own;
 
     private final Message.Builder message = Message.newBuilder();
     private final EntryReader entryReader = new EntryReader();
@@ -53,8 +50,7 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
      */
     public MsgAppV2Decoder(long local, long remote, FrameLimits limits, MemoryBudget budget) {
         super(limits, budget);
-        this.local = local;
-        this.remote = remote;
+        this.own = new AppendState(remote, local);
     }
 
     @Override
@@ -140,17 +136,18 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
         if (!hasLong()) {
             return false;
         }
+        AppendState state = stateOr(own);
         // All entries at once, so that the message's list has exactly the right size.
         message.setType(MessageType.MsgApp)
-                .setFrom(remote)
-                .setTo(local)
-                .setTerm(term)
-                .setLogTerm(term)
-                .setIndex(index)
+                .setFrom(state.from)
+                .setTo(state.to)
+                .setTerm(state.term)
+                .setLogTerm(state.term)
+                .setIndex(state.index)
                 .addAllEntries(entries)
                 .setCommit(takeLong());
         forgetEntries();
-        index += entryCount;
+        state.index += entryCount;
         return deliver(out, message.buildPartial(), 1 + Long.BYTES + entryCount * Long.BYTES + entryBytes + Long.BYTES);
     }
 
@@ -175,10 +172,9 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
         if (!merge(length, message, false)) {
             return false;
         }
-        term = message.getTerm();
-        int count = message.getEntriesCount();
-        index = count == 0 ? message.getIndex() : message.getEntries(count - 1).getIndex();
-        return deliver(out, DecodedSize.compact(message.buildPartial(), length), 1L + Long.BYTES + length);
+        Message whole = DecodedSize.compact(message.buildPartial(), length);
+        stateOr(own).follow(whole);
+        return deliver(out, whole, 1L + Long.BYTES + length);
     }
 
     private boolean deliver(FrameSink out, Message whole, long bytes) {

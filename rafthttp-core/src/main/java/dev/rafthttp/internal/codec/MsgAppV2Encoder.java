@@ -23,11 +23,8 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
  * restore an equal message.
  */
 public final class MsgAppV2Encoder implements FrameEncoder {
-    private final long local;
-    private final long remote;
+    private final AppendState own;
     private final int maxFrameBytes;
-    private long term;
-    private long index;
 
     /**
      * @param local the ID of the member that writes
@@ -35,17 +32,23 @@ public final class MsgAppV2Encoder implements FrameEncoder {
      * @param limits the largest frame that the reading member accepts
      */
     public MsgAppV2Encoder(long local, long remote, FrameLimits limits) {
-        this.local = local;
-        this.remote = remote;
+        this.own = new AppendState(local, remote);
         this.maxFrameBytes = limits.maxFrameBytes();
     }
 
     @Override
     public void encode(Message message, FrameBuffer out) {
-        if (continuesStream(message) && isCarriedByAppEntries(message) && fitsAppEntries(message)) {
+        encode(message, own, out);
+    }
+
+    /** Appends the frame of a message that follows a state, and updates that. */
+    void encode(Message message, AppendState state, FrameBuffer out) {
+        if (continues(state, message) && isCarriedByAppEntries(message) && fitsAppEntries(message)) {
             encodeAppEntries(message, out);
+            state.index += message.getEntriesCount();
         } else {
             encodeMsgApp(message, out);
+            state.follow(message);
         }
     }
 
@@ -54,7 +57,7 @@ public final class MsgAppV2Encoder implements FrameEncoder {
         out.putByte(MsgAppV2Frame.LINK_HEARTBEAT);
     }
 
-    private void encodeAppEntries(Message message, FrameBuffer out) {
+    private static void encodeAppEntries(Message message, FrameBuffer out) {
         int count = message.getEntriesCount();
         out.putByte(MsgAppV2Frame.APP_ENTRIES);
         out.putLong(count);
@@ -66,32 +69,35 @@ public final class MsgAppV2Encoder implements FrameEncoder {
             out.putEntry(entry, size);
         }
         out.putLong(message.getCommit());
-        index += count;
     }
 
-    private void encodeMsgApp(Message message, FrameBuffer out) {
+    private static void encodeMsgApp(Message message, FrameBuffer out) {
         int size = message.getSerializedSize();
         out.putByte(MsgAppV2Frame.MSG_APP);
         out.putLong(size);
         out.putMessage(message, size);
-        term = message.getTerm();
-        int count = message.getEntriesCount();
-        index = count == 0 ? message.getIndex() : message.getEntries(count - 1).getIndex();
     }
 
-    private boolean continuesStream(Message message) {
-        return message.getIndex() == index && message.getLogTerm() == term && message.getTerm() == term;
+    private static boolean continues(AppendState state, Message message) {
+        return message.getIndex() == state.index
+                && message.getLogTerm() == state.term
+                && message.getTerm() == state.term
+                && message.getFrom() == state.from
+                && message.getTo() == state.to;
     }
 
-    private boolean isCarriedByAppEntries(Message message) {
+    private static boolean isCarriedByAppEntries(Message message) {
         return message.getType() == MessageType.MsgApp
-                && message.getFrom() == local
-                && message.getTo() == remote
                 && !message.getReject()
                 && message.getRejectHint() == 0
                 && message.getVote() == 0
                 && message.getContext().isEmpty()
-                && message.getResponsesCount() == 0
+                && hasNoParts(message);
+    }
+
+    /** Whether a message has no responses, snapshot or unknown fields. */
+    static boolean hasNoParts(Message message) {
+        return message.getResponsesCount() == 0
                 && message.getUnknownFields().getSerializedSize() == 0
                 && (!message.hasSnapshot() || isEmpty(message.getSnapshot()));
     }

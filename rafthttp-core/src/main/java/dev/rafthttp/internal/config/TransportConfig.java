@@ -53,6 +53,7 @@ public record TransportConfig(
         Duration refusedRedial,
         Duration probeInterval,
         Duration slowDelay,
+        Duration heartbeatCoalescing,
         Duration snapshotTimeout,
         long snapshotRate,
         int concurrentSnapshots,
@@ -128,6 +129,9 @@ public record TransportConfig(
         range(errors, "redial after refusal", refusedRedial);
         range(errors, "probe interval", probeInterval);
         range(errors, "slow delay", slowDelay);
+        if (heartbeatCoalescing.isNegative() || heartbeatCoalescing.compareTo(Duration.ofSeconds(1)) > 0) {
+            errors.add("heartbeat coalescing is " + heartbeatCoalescing + ", not in PT0S to PT1S");
+        }
         range(errors, "snapshot timeout", snapshotTimeout);
         range(errors, "close timeout", closeTimeout);
         errorInSnapshotRate(snapshotRate).ifPresent(errors::add);
@@ -240,6 +244,7 @@ public record TransportConfig(
         private Duration refusedRedial = Duration.ofSeconds(5);
         private Duration probeInterval = Duration.ofSeconds(3);
         private Duration slowDelay = Duration.ofMillis(40);
+        private Duration heartbeatCoalescing = Duration.ZERO;
         private Duration snapshotTimeout = Duration.ofSeconds(30);
         private long snapshotRate;
         private int concurrentSnapshots = 4;
@@ -360,6 +365,11 @@ public record TransportConfig(
 
         public Builder slowDelay(Duration longer) {
             this.slowDelay = longer;
+            return this;
+        }
+
+        public Builder heartbeatCoalescing(Duration maxDelay) {
+            this.heartbeatCoalescing = maxDelay;
             return this;
         }
 
@@ -489,6 +499,7 @@ public record TransportConfig(
                     refusedRedial,
                     probeInterval,
                     slowDelay,
+                    heartbeatCoalescing,
                     snapshotTimeout,
                     snapshotRate,
                     concurrentSnapshots,

@@ -55,6 +55,7 @@ public final class AckWriter {
     private long writtenNanos;
     private long writtenDelivered;
     private long answeredHeartbeats;
+    private @Nullable GroupWindow writtenWindow;
 
     AckWriter(
             Output output,
@@ -87,8 +88,8 @@ public final class AckWriter {
         });
     }
 
-    /** A link heartbeat has been read, which is acknowledged at once. */
-    void linkHeartbeatRead() {
+    /** A link heartbeat has been read, or the window of groups has changed. Both are acknowledged at once. */
+    void signal() {
         flusher.signal();
     }
 
@@ -129,7 +130,20 @@ public final class AckWriter {
     }
 
     private boolean isDue() {
-        return timerDue || receiver.linkHeartbeats() != answeredHeartbeats || (complete != null && hasNews());
+        return timerDue
+                || receiver.linkHeartbeats() != answeredHeartbeats
+                || (complete != null && hasNews())
+                || hasWindowChanged();
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a change makes a new set
+    private boolean hasWindowChanged() {
+        GroupWindow now = receiver.window();
+        return now != null
+                && (writtenWindow == null
+                        || now.paused() != writtenWindow.paused()
+                        || receiver.isWindowDue(writtenWindow.read())
+                        || (complete != null && now.read() != writtenWindow.read()));
     }
 
     private boolean hasNews() {
@@ -154,11 +168,23 @@ public final class AckWriter {
         writtenDelivered = delivered;
         writtenNanos = clock.nanoTime();
         try {
-            output.write(acks.flip(), completion);
+            output.write(withWindow(acks.flip(), now.groups()), completion);
         } catch (RuntimeException | Error e) {
             // The container has ended the request itself, because of its connection.
             completion.failed(e);
         }
+    }
+
+    private ByteBuffer withWindow(ByteBuffer counts, @Nullable GroupWindow window) {
+        if (window == null) {
+            return counts;
+        }
+        ByteBuffer tail = window.encode(writtenWindow);
+        writtenWindow = window;
+        return ByteBuffer.allocate(counts.remaining() + tail.remaining())
+                .put(counts)
+                .put(tail)
+                .flip();
     }
 
     private final class Completion implements StreamSink.WriteCompletion {

@@ -1,32 +1,61 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.PeerUnreachableException;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Reads the return path of a push stream, in pieces of any size. Used by the reading thread only. */
 public final class AcknowledgementReader {
-    private final boolean isFull;
-    private final ByteBuffer partial;
+    private final Extensions extensions;
     private final Consumer<Acknowledgement> acknowledged;
 
-    /** @param isFull whether the stream uses {@link Protocol#FULL_ACKS} */
-    public AcknowledgementReader(boolean isFull, Consumer<Acknowledgement> acknowledged) {
-        this.isFull = isFull;
-        this.partial = ByteBuffer.allocate((isFull ? 3 : 1) * Long.BYTES);
+    /** The size of an acknowledgement that lists no paused groups. */
+    private final int headBytes;
+
+    private ByteBuffer partial;
+    private Set<Long> paused = Set.of();
+
+    public AcknowledgementReader(Extensions extensions, Consumer<Acknowledgement> acknowledged) {
+        this.extensions = extensions;
         this.acknowledged = acknowledged;
+        this.headBytes =
+                (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES + (extensions.hasGroups() ? GroupWindow.HEAD_BYTES : 0);
+        this.partial = ByteBuffer.allocate(headBytes);
     }
 
+    /** @throws PeerUnreachableException if an acknowledgement is impossible. The stream must then be closed */
     public void read(ByteBuffer in) {
         while (in.hasRemaining()) {
-            if (!partial.put(in.get()).hasRemaining()) {
-                partial.flip();
-                Acknowledgement whole = isFull
-                        ? new Acknowledgement(partial.getLong(), partial.getLong(), partial.getLong())
-                        : new Acknowledgement(partial.getLong(), 0, 0);
-                partial.clear();
+            if (!partial.put(in.get()).hasRemaining() && !expectsTail()) {
+                Acknowledgement whole = parse(partial.flip());
+                partial = partial.capacity() == headBytes ? partial.clear() : ByteBuffer.allocate(headBytes);
                 acknowledged.accept(whole);
             }
         }
+    }
+
+    private boolean expectsTail() {
+        int tail = extensions.hasGroups() && partial.position() == headBytes
+                ? GroupWindow.tailBytes(partial.getInt(headBytes - Integer.BYTES))
+                : 0;
+        if (tail > 0) {
+            partial = ByteBuffer.allocate(headBytes + tail).put(partial.flip());
+        }
+        return tail > 0;
+    }
+
+    private Acknowledgement parse(ByteBuffer whole) {
+        if (!extensions.hasFullAcks()) {
+            return new Acknowledgement(whole.getLong(), 0, 0);
+        }
+        return new Acknowledgement(
+                whole.getLong(), whole.getLong(), whole.getLong(), extensions.hasGroups() ? window(whole) : null);
+    }
+
+    private GroupWindow window(ByteBuffer rest) {
+        GroupWindow window = GroupWindow.decode(rest, paused);
+        paused = window.paused();
+        return window;
     }
 }

@@ -17,12 +17,17 @@ import java.util.stream.Stream;
  *
  * @param hasFullAcks whether an acknowledgement has three numbers
  * @param isQuiet whether link heartbeats and acknowledgements back off while little flows
+ * @param hasGroups whether the stream also carries the messages of groups
  * @param checksumToken by which checksums were agreed on; empty if there are none
  */
 public record Extensions(
-        boolean hasFullAcks, boolean isQuiet, Optional<String> checksumToken, Optional<Compression> compression) {
+        boolean hasFullAcks,
+        boolean isQuiet,
+        boolean hasGroups,
+        Optional<String> checksumToken,
+        Optional<Compression> compression) {
     /** The base of the push dialect, and etcd's dialect. */
-    public static final Extensions NONE = new Extensions(false, false, Optional.empty(), Optional.empty());
+    public static final Extensions NONE = new Extensions(false, false, false, Optional.empty(), Optional.empty());
 
     /** How many link heartbeats an idle msgapp stream leaves out, if it is quiet. The message stream shows that the peer is alive. */
     private static final int IDLE_FACTOR = 4;
@@ -42,6 +47,7 @@ public record Extensions(
         return new Extensions(
                 true,
                 allowsQuiet(config),
+                true,
                 Optional.of(wantsChecksums(config, hasTls) ? Protocol.CRC32C : Protocol.CRC32C_OPTIONAL),
                 config.compression());
     }
@@ -57,15 +63,18 @@ public record Extensions(
     /**
      * What a reader picks.
      *
+     * @param takesGroups whether its callback does
      * @param offered whether the request names a token
      */
-    public static Extensions pick(TransportConfig config, boolean hasTls, Predicate<String> offered) {
+    public static Extensions pick(
+            TransportConfig config, boolean hasTls, boolean takesGroups, Predicate<String> offered) {
         Stream<String> acceptable = wantsChecksums(config, hasTls)
                 ? Stream.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL)
                 : Stream.of(Protocol.CRC32C);
         return new Extensions(
                 offered.test(Protocol.FULL_ACKS),
                 allowsQuiet(config) && offered.test(Protocol.QUIET),
+                takesGroups && offered.test(Protocol.FULL_ACKS) && offered.test(Protocol.GROUPS),
                 acceptable.filter(offered).findFirst(),
                 config.compression().filter(own -> offered.test(own.name())));
     }
@@ -79,6 +88,7 @@ public record Extensions(
         return new Extensions(
                 hasFullAcks && picked.test(Protocol.FULL_ACKS),
                 isQuiet && picked.test(Protocol.QUIET),
+                hasGroups && picked.test(Protocol.FULL_ACKS) && picked.test(Protocol.GROUPS),
                 checksumToken.filter(picked),
                 compression.filter(own -> picked.test(own.name())));
     }
@@ -91,6 +101,9 @@ public record Extensions(
         }
         if (isQuiet) {
             tokens.add(Protocol.QUIET);
+        }
+        if (hasGroups) {
+            tokens.add(Protocol.GROUPS);
         }
         checksumToken.ifPresent(tokens::add);
         compression.map(Compression::name).ifPresent(tokens::add);

@@ -4,6 +4,7 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.spi.StreamType;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ final class InboundLane {
     private final PeerStats stats;
     private final Supplier<CompletionStage<Void>> readable;
     private final DeliveryPermit permit = new DeliveryPermit();
+    private final GroupBacklogs groups;
 
     /** Also read by the threads that check requests. */
     private volatile @Nullable StreamReceiver current;
@@ -24,11 +26,19 @@ final class InboundLane {
     private DialNumber lastDial = DialNumber.NONE;
     private @Nullable Throwable closeCause;
 
-    /** @param readable asked once per stream, for a stage that is completed when the stream may be read */
-    InboundLane(StreamType type, PeerStats stats, Supplier<CompletionStage<Void>> readable) {
+    /**
+     * @param readable asked once per stream, for a stage that is completed when the stream may be read
+     * @param groups makes the backlogs, given what they call when the paused groups change
+     */
+    InboundLane(
+            StreamType type,
+            PeerStats stats,
+            Supplier<CompletionStage<Void>> readable,
+            Function<Runnable, GroupBacklogs> groups) {
         this.type = type;
         this.stats = stats;
         this.readable = readable;
+        this.groups = groups.apply(this::acknowledge);
     }
 
     /** Any thread. */
@@ -39,6 +49,18 @@ final class InboundLane {
     /** Any thread. */
     DeliveryPermit permit() {
         return permit;
+    }
+
+    /** Any thread. */
+    GroupBacklogs groups() {
+        return groups;
+    }
+
+    private void acknowledge() {
+        StreamReceiver receiver = open();
+        if (receiver != null) {
+            receiver.acknowledge();
+        }
     }
 
     /** Takes a new stream, and closes the one before it; or closes the new one, if its sender has given it up for a later one. */
@@ -107,9 +129,11 @@ final class InboundLane {
     void close(Throwable cause) {
         closeCause = cause;
         closeStream(cause);
+        groups.close();
     }
 
     void tick(long nowNanos, boolean mayCut) {
+        groups.lookForRoom();
         StreamReceiver receiver = open();
         if (receiver != null) {
             receiver.tick(nowNanos, mayCut);

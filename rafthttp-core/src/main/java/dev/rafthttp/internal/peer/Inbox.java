@@ -1,6 +1,8 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
@@ -25,6 +27,7 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
     private static final String NO_STAGE = "process returned null: expected TAKEN or a stage";
 
     private final RaftCallback callback;
+    private final @Nullable GroupCallback groups;
     private final MemberId peer;
     private final PeerStats stats;
     private final MessageRules rules;
@@ -38,6 +41,7 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      */
     public Inbox(MemberId peer, TransportConfig config, RaftCallback callback, Executor executor, PeerStats stats) {
         this.callback = callback;
+        this.groups = callback instanceof GroupCallback many ? many : null;
         this.peer = peer;
         this.stats = stats;
         this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
@@ -75,6 +79,56 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
         return null;
     }
 
+    /** Checks a message of a group that came on a stream. If false, it has been dropped and counted. */
+    boolean admits(Lane lane, Envelope envelope) {
+        DropReason refused = closed
+                ? DropReason.CLOSED
+                : paused ? DropReason.PAUSED : rules.checkInGroup(envelope.message(), peer, lane);
+        if (refused != null) {
+            stats.droppedReceived(lane, envelope.group(), envelope.message(), refused);
+        }
+        return refused == null;
+    }
+
+    /**
+     * Gives Raft a message of a group. A failure of Raft is logged and counted.
+     *
+     * @throws Error if Raft threw it, which must end the stream
+     */
+    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
+    CompletionStage<Void> process(Lane lane, Envelope envelope) {
+        Message m = envelope.message();
+        CompletionStage<Void> taken;
+        try {
+            taken = Objects.requireNonNull(Objects.requireNonNull(groups).process(envelope), NO_STAGE);
+        } catch (Exception | Error e) {
+            return failed(lane, m, e);
+        }
+        return taken == RaftCallback.TAKEN
+                ? taken
+                : taken.whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        FatalErrors.report(Failures.cause(failure));
+                        stats.processFailed(lane, m.getType(), Failures.cause(failure));
+                    }
+                });
+    }
+
+    /** As {@link #process(Lane, Envelope)}, for a message whose stream may be long gone. Does not throw. */
+    CompletionStage<Void> processLate(Lane lane, Envelope envelope) {
+        try {
+            return process(lane, envelope);
+        } catch (Error reported) {
+            stats.processFailed(lane, envelope.message().getType(), reported);
+            return RaftCallback.TAKEN;
+        }
+    }
+
+    /** Drops a message of a group, because the peer has been closed. */
+    void dropped(Lane lane, Envelope envelope) {
+        stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.CLOSED);
+    }
+
     /**
      * Takes a message that came as a post.
      *
@@ -108,8 +162,10 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
     }
 
     /** The rule that the message of a snapshot breaks; null if it breaks none. */
-    @Nullable DropReason checkSnapshot(Message m) {
-        return rules.checkReceivedSnapshot(m, peer);
+    @Nullable DropReason checkSnapshot(long group, Message m) {
+        return group == Envelope.NO_GROUP
+                ? rules.checkReceivedSnapshot(m, peer)
+                : rules.checkInGroup(m, peer, Lane.PIPELINE);
     }
 
     /**

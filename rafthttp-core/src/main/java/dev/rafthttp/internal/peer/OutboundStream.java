@@ -63,6 +63,9 @@ public final class OutboundStream {
     private final long rideNanos;
 
     private final long timeoutNanos;
+    /** Null if the stream carries no groups. */
+    private final @Nullable GroupWriter groups;
+
     private final StreamCounters counters;
     private final BatchCounter sent;
     private final FrameBuffer batch = new FrameBuffer();
@@ -93,6 +96,7 @@ public final class OutboundStream {
     private int batchMessages;
     private int batchMsgApps;
     private long batchStartNanos;
+    private boolean areGroupsFirst;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
     /** Also true at first, because the reader takes the stream for open only when it has brought something. */
@@ -112,7 +116,8 @@ public final class OutboundStream {
             StreamSink sink,
             FrameEncoder encoder,
             boolean acknowledged,
-            Extensions extensions) {
+            Extensions extensions,
+            GroupQueue grouped) {
         this.listener = listener;
         this.mailbox = mailbox;
         this.type = type;
@@ -132,6 +137,8 @@ public final class OutboundStream {
         this.rideNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
         this.counters = new StreamCounters(stats, type.lane(), acknowledged);
         this.sent = new BatchCounter(type.lane(), stats::sent);
+        this.groups =
+                extensions.hasGroups() ? new GroupWriter(grouped, encoder, stats, type.lane(), this::encoded) : null;
     }
 
     /** The stream is attached from now on. Its time limits begin now. */
@@ -163,12 +170,14 @@ public final class OutboundStream {
     /** Encodes the next batch: messages that are queued, and a link heartbeat if one is due. The caller releases the queue. */
     void fill(SendQueue queue) {
         try {
-            while (!batch.isFull()) {
-                Message message = queue.poll();
-                if (message == null) {
-                    break;
-                }
-                encode(message);
+            if (groups == null || !groups.hasQueued()) {
+                take(queue, true);
+            } else {
+                // Groups and the bulk of no group take turns at being first.
+                areGroupsFirst = !areGroupsFirst;
+                take(queue, !areGroupsFirst);
+                groups.fill(batch);
+                take(queue, true);
             }
         } finally {
             // This includes a message whose encoding failed: it has left the queue, and is in doubt.
@@ -184,20 +193,39 @@ public final class OutboundStream {
         piece = batch.next();
     }
 
-    private void encode(Message message) {
+    private void take(SendQueue queue, boolean mayTakeBulk) {
+        while (!batch.isFull()) {
+            Message message = queue.poll(mayTakeBulk);
+            if (message == null) {
+                return;
+            }
+            long before = batch.size();
+            count(message.getType());
+            try {
+                encoder.encode(message, batch);
+            } finally {
+                sent.add(message.getType(), batch.size() - before);
+            }
+        }
+    }
+
+    private void encoded(MessageType messageType, long bytes) {
+        count(messageType);
+        sent.add(messageType, bytes);
+    }
+
+    private void count(MessageType messageType) {
         if (batchMessages++ == 0) {
             batchStartNanos = clock.nanoTime();
             hasSentSinceHeartbeat = true;
         }
-        if (message.getType() == MessageType.MsgApp) {
+        if (messageType == MessageType.MsgApp) {
             batchMsgApps++;
         }
-        long before = batch.size();
-        try {
-            encoder.encode(message, batch);
-        } finally {
-            sent.add(message.getType(), batch.size() - before);
-        }
+    }
+
+    boolean hasGroups() {
+        return groups != null;
     }
 
     void writePiece() {
@@ -277,7 +305,11 @@ public final class OutboundStream {
         lastProgressNanos = clock.nanoTime();
         long roundTrip;
         try {
-            roundTrip = counters.acknowledged(Objects.requireNonNull(newest.getAndSet(null)), lastProgressNanos);
+            Acknowledgement ack = Objects.requireNonNull(newest.getAndSet(null));
+            roundTrip = counters.acknowledged(ack, lastProgressNanos);
+            if (groups != null && ack.groups() != null) {
+                groups.acknowledged(ack.groups());
+            }
         } catch (PeerUnreachableException impossible) {
             listener.ended(impossible);
             return;
@@ -302,6 +334,10 @@ public final class OutboundStream {
             String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
             listener.ended(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
         } else if (heartbeatDue) {
+            listener.changed();
+        } else if (postedNanos != null && groups != null && groups.hasQueued() && !hasPiece()) {
+            // In batches only a response can tell that a group is resumed.
+            heartbeatDue = true;
             listener.changed();
         } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
             lastHeartbeatNanos = now;
@@ -359,6 +395,9 @@ public final class OutboundStream {
         state = State.ENDED;
         if (!isFinished) {
             closeSink(cause);
+        }
+        if (groups != null) {
+            groups.end();
         }
         stats.unwritten(batchMsgApps);
         stats.inDoubt(type.lane(), counters.inDoubt());

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -12,11 +13,14 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.codec.AbstractFrameDecoder;
 import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.GroupDecoder;
+import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
@@ -44,6 +48,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +83,9 @@ public final class Peer {
      */
     public static final int MAX_SNAPSHOTS = 8;
 
+    /** The same for the snapshots of all groups together, of which most wait for their turn. Each may keep a file open. */
+    public static final int MAX_SNAPSHOTS_OF_GROUPS = 4096;
+
     private static final int TICKS_PER_INTERVAL = 5;
 
     /** After this many late ticks in a row, silent streams are closed all the same, or a slow machine would keep them for ever. */
@@ -105,6 +113,9 @@ public final class Peer {
 
     /** The streams of batches that the peer has opened, by type and ID. Closed ones stay until it opens the next. */
     private final Map<String, BatchReceiver> batches = new ConcurrentHashMap<>();
+
+    /** Whether heartbeats of groups wait for a flush that has been scheduled. */
+    private final AtomicBoolean isCoalescing = new AtomicBoolean();
 
     private volatile boolean paused;
     private volatile boolean closed;
@@ -158,7 +169,12 @@ public final class Peer {
         for (StreamType type : StreamType.values()) {
             inbound.put(
                     type,
-                    new InboundLane(type, stats, () -> environment.coupler().whenReadable(id, type)));
+                    new InboundLane(
+                            type,
+                            stats,
+                            () -> environment.coupler().whenReadable(id, type),
+                            changed ->
+                                    new GroupBacklogs(type.lane(), inbox, received, environment.executor(), changed)));
         }
     }
 
@@ -284,6 +300,47 @@ public final class Peer {
         message.flush();
     }
 
+    /** As {@link #enqueue(Message)}. It waits for the next {@link #flush(Envelope)}. */
+    public boolean enqueue(Envelope envelope) {
+        Message m = envelope.message();
+        if (envelope.group() == Envelope.NO_GROUP) {
+            return enqueue(m);
+        }
+        Lane lane = Lane.inGroup(m.getType());
+        DropReason refused = refusal(lane, DecodedSize.weight(m));
+        if (refused == null) {
+            refused = mayTakeGroups()
+                    ? (lane == Lane.MSGAPP ? msgApp : message).offer(envelope)
+                    : DropReason.GROUPS_UNSUPPORTED;
+        }
+        if (refused != null) {
+            stats.dropped(lane, envelope.group(), m, refused);
+        }
+        return refused == null;
+    }
+
+    private boolean mayTakeGroups() {
+        return dialect == Dialect.PUSH && !remote;
+    }
+
+    /** Lets a thread write the lane of a message that has been queued; after a heartbeat of a group, within the configured time. */
+    public void flush(Envelope envelope) {
+        MessageType type = envelope.message().getType();
+        Duration delay = environment.config().heartbeatCoalescing();
+        if (envelope.group() == Envelope.NO_GROUP) {
+            flush(type);
+        } else if (delay.isZero() || !GroupFrames.isHeartbeat(type)) {
+            (Lane.inGroup(type) == Lane.MSGAPP ? msgApp : message).flush();
+        } else if (!isCoalescing.get() && isCoalescing.compareAndSet(false, true)) {
+            environment.scheduler().schedule(this::flushCoalesced, delay.toNanos());
+        }
+    }
+
+    private void flushCoalesced() {
+        isCoalescing.set(false);
+        message.flush();
+    }
+
     /**
      * Sends a message as {@link #send} does, but if the queue of its lane is full, the message waits for space: until the peer reads, or the stream closes and the next dial fails.
      *
@@ -405,9 +462,12 @@ public final class Peer {
     }
 
     private FrameDecoder decoder(StreamType type, Extensions extensions) {
-        FrameDecoder frames = type == StreamType.MSGAPP
+        AbstractFrameDecoder ordinary = type == StreamType.MSGAPP
                 ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits(), received)
                 : new MessageDecoder(limits(), received);
+        FrameDecoder frames = extensions.hasGroups()
+                ? new GroupDecoder(ordinary, id, inbound(type).groups().slots())
+                : ordinary;
         return extensions.hasBlocks()
                 ? new BlockDecoder(
                         frames,
@@ -599,41 +659,47 @@ public final class Peer {
     /**
      * Begins to send a snapshot with its data. The caller then does the sending.
      *
-     * @param underWay how many snapshots are already being sent to the peer
+     * @param ofGroup how many snapshots of the group are already being sent to the peer
+     * @param ofAll the same for all groups together
      * @throws RaftTransportException if it cannot be sent now. This has been counted and reported
      */
-    public SnapshotDelivery sendingSnapshot(Message m, int underWay) {
+    public SnapshotDelivery sendingSnapshot(long group, Message m, int ofGroup, int ofAll) {
         int limit = environment.config().maxPostBytes();
         if (closed) {
-            stats.dropped(Lane.PIPELINE, m, DropReason.CLOSED);
+            stats.dropped(Lane.PIPELINE, group, m, DropReason.CLOSED);
             throw new PeerUnreachableException("peer " + id + " has been removed or closed");
         }
         if (paused) {
-            stats.dropped(Lane.PIPELINE, m, DropReason.PAUSED);
+            stats.dropped(Lane.PIPELINE, group, m, DropReason.PAUSED);
             throw new PeerUnreachableException("peer " + id + " is paused");
         }
         if (DecodedSize.weight(m) > limit) {
-            stats.dropped(Lane.PIPELINE, m, DropReason.TOO_LARGE);
+            stats.dropped(Lane.PIPELINE, group, m, DropReason.TOO_LARGE);
             throw new FrameTooLargeException("the message of the snapshot to peer " + id + " has "
                     + m.getSerializedSize() + " bytes without its data, above the limit of " + limit);
         }
-        if (underWay >= MAX_SNAPSHOTS) {
-            stats.dropped(Lane.PIPELINE, m, DropReason.QUEUE_FULL);
+        if (group != Envelope.NO_GROUP && !mayTakeGroups()) {
+            stats.dropped(Lane.PIPELINE, group, m, DropReason.GROUPS_UNSUPPORTED);
             throw new PeerUnreachableException(
-                    underWay + " snapshots are already being sent to peer " + id + ", which is the limit");
+                    "peer " + id + " takes no groups: it is a remote, or speaks etcd's dialect");
         }
-        return new SnapshotDelivery(m, urls, environment.scheduler(), stats);
+        if (ofGroup >= MAX_SNAPSHOTS || ofAll >= MAX_SNAPSHOTS_OF_GROUPS) {
+            stats.dropped(Lane.PIPELINE, group, m, DropReason.QUEUE_FULL);
+            throw new PeerUnreachableException((ofGroup >= MAX_SNAPSHOTS ? ofGroup : ofAll)
+                    + " snapshots are already being sent to peer " + id + ", which is the limit");
+        }
+        return new SnapshotDelivery(group, m, urls, environment.scheduler(), stats);
     }
 
     /** Begins to receive a snapshot from the peer with its data. */
-    public SnapshotReceipt receivingSnapshot(long term, long index) {
-        return new SnapshotReceipt(term, index, environment.scheduler(), stats);
+    public SnapshotReceipt receivingSnapshot(long group, long term, long index) {
+        return new SnapshotReceipt(group, term, index, environment.scheduler(), stats);
     }
 
     /** The rule that the message of a snapshot from the peer breaks, which is then counted as dropped; empty if it breaks none. */
-    public Optional<DropReason> checkSnapshot(Message m) {
-        Optional<DropReason> broken = Optional.ofNullable(inbox.checkSnapshot(m));
-        broken.ifPresent(reason -> refusedPost(m, reason));
+    public Optional<DropReason> checkSnapshot(long group, Message m) {
+        Optional<DropReason> broken = Optional.ofNullable(inbox.checkSnapshot(group, m));
+        broken.ifPresent(reason -> stats.droppedReceived(Lane.PIPELINE, group, m, reason));
         return broken;
     }
 

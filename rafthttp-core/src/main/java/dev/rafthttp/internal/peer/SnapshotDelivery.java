@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -17,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * and tell Raft. Only the first outcome counts. This is etcd's {@code snapshotSender} without the sending. Any thread.
  */
 public final class SnapshotDelivery {
+    private final long group;
     private final Message message;
     private final UrlPicker urls;
     private final SnapshotMeter meter;
@@ -28,7 +30,8 @@ public final class SnapshotDelivery {
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile URI url;
 
-    SnapshotDelivery(Message message, UrlPicker urls, Clock clock, PeerStats stats) {
+    SnapshotDelivery(long group, Message message, UrlPicker urls, Clock clock, PeerStats stats) {
+        this.group = group;
         this.message = message;
         this.urls = urls;
         this.url = urls.pick();
@@ -36,7 +39,12 @@ public final class SnapshotDelivery {
         this.stats = stats;
         this.startNanos = clock.nanoTime();
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        this.meter = stats.snapshotSending(metadata.getTerm(), metadata.getIndex());
+        this.meter = stats.snapshotSending(group, metadata.getTerm(), metadata.getIndex());
+    }
+
+    /** The group of the snapshot, or {@link Envelope#NO_GROUP}. */
+    public long group() {
+        return group;
     }
 
     public SnapshotMeter meter() {
@@ -88,7 +96,7 @@ public final class SnapshotDelivery {
     /** The peer has stored the snapshot data, and its Raft has taken the message. */
     public void delivered() {
         if (end()) {
-            stats.snapshotSent(message, bytes.get(), clock.nanoTime() - startNanos);
+            stats.snapshotSent(group, message, bytes.get(), clock.nanoTime() - startNanos);
         }
     }
 
@@ -96,7 +104,7 @@ public final class SnapshotDelivery {
     public void refused(RaftTransportException cause) {
         if (end()) {
             urls.unreachable(url);
-            stats.snapshotRefused(message, bytes.get(), cause);
+            stats.snapshotRefused(group, message, bytes.get(), cause);
         }
     }
 
@@ -104,7 +112,7 @@ public final class SnapshotDelivery {
     public void failed(RaftTransportException cause) {
         if (end()) {
             urls.unreachable(url);
-            stats.snapshotFailed(message, begun.get(), bytes.get(), cause);
+            stats.snapshotFailed(group, message, begun.get(), bytes.get(), cause);
         }
     }
 

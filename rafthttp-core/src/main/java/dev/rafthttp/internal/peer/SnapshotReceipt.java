@@ -12,11 +12,11 @@ public final class SnapshotReceipt {
     private final long startNanos;
     private final SnapshotMeter meter;
 
-    SnapshotReceipt(long term, long index, Clock clock, PeerStats stats) {
+    SnapshotReceipt(long group, long term, long index, Clock clock, PeerStats stats) {
         this.clock = clock;
         this.stats = stats;
         this.startNanos = clock.nanoTime();
-        this.meter = stats.snapshotReceiving(term, index);
+        this.meter = stats.snapshotReceiving(group, term, index);
     }
 
     public SnapshotMeter meter() {

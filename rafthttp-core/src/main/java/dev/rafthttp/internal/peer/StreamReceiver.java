@@ -1,12 +1,14 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.stats.BatchCounter;
@@ -42,6 +44,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     private static final int MOST_LINK_HEARTBEATS = 10_000;
 
+    /** After so many messages of groups the thread is given up, because a few bytes can repeat any number of them. */
+    private static final int ENVELOPES_PER_TURN = 16_384;
+
     private final Taker taker;
     private final PeerStats stats;
     private final InboundLane lane;
@@ -51,6 +56,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final Extensions extensions;
     private final InboundStream stream;
     private final DeliveryPermit permit;
+    /** Null if the stream carries no groups. */
+    private final @Nullable GroupBacklogs groups;
+
     private final Clock clock;
     private final long maxSilenceNanos;
     private final AtomicReference<@Nullable Throwable> closeCause = new AtomicReference<>();
@@ -79,6 +87,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     private boolean begun;
 
+    /** Whether the decoder has been stopped, and must be called again at once. */
+    private boolean hasYielded;
+
+    private int envelopesInTurn;
+    private long signalledPosition;
+
     /** Whether Raft is being called. It stays true if Raft threw an exception. */
     private boolean withRaft;
 
@@ -103,6 +117,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final AtomicLong refused = new AtomicLong();
     private final AtomicLong linkHeartbeats = new AtomicLong();
 
+    /** As {@link GroupWindow#read}. */
+    private final AtomicLong position = new AtomicLong();
+
+    /** The messages that Raft has taken from the backlog of a group. Any thread. */
+    private final AtomicLong deliveredLate = new AtomicLong();
+
     /** @param maxSilenceNanos how long the stream may bring no byte before it is closed */
     StreamReceiver(
             Taker taker,
@@ -123,6 +143,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.extensions = extensions;
         this.stream = stream;
         this.permit = lane.permit();
+        this.groups = extensions.hasGroups() ? lane.groups() : null;
         this.received = new BatchCounter(type.lane(), stats::received);
         this.clock = clock;
         this.maxSilenceNanos = maxSilenceNanos;
@@ -145,7 +166,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         receiving = true;
         begin();
         failIfClosed();
-        if (!readable || held || !permit.take(this)) {
+        hasYielded = false;
+        if (!readable || held || (groups != null && !groups.hasRoom(this)) || !permit.take(this)) {
             return false;
         }
         long heartbeats = linkHeartbeats.getPlain();
@@ -157,14 +179,15 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
                 permit.giveBack();
             }
         }
-        if (linkHeartbeats.getPlain() != heartbeats) {
+        if (linkHeartbeats.getPlain() != heartbeats || isWindowDue(signalledPosition)) {
+            signalledPosition = position.getPlain();
             acknowledge();
         }
         if (pending != null) {
             hold(pending);
             return false;
         }
-        if (decoder.hasYielded()) {
+        if (hasYielded || decoder.hasYielded()) {
             resume();
             return false;
         }
@@ -192,7 +215,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     /** As {@link FrameDecoder#dueBytes}, for the next call of {@link #receive}. Called by the reading thread. */
     public int dueBytes(int arriving) {
-        return decoder.dueBytes(arriving);
+        return hasYielded ? Integer.MAX_VALUE : decoder.dueBytes(arriving);
     }
 
     private void decode(ByteBuffer in) {
@@ -265,10 +288,16 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return receiving ? 0 : nowNanos - waitingSinceNanos;
     }
 
-    private void acknowledge() {
+    /** Whether a quarter of the window has been read since a position. */
+    boolean isWindowDue(long since) {
+        return groups != null && position.get() - since >= groups.windowSize() / 4;
+    }
+
+    /** Writes an acknowledgement if one is due. Any thread. */
+    void acknowledge() {
         AckWriter writer = acks;
         if (writer != null) {
-            writer.linkHeartbeatRead();
+            writer.signal();
         }
     }
 
@@ -321,7 +350,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      * count.
      */
     public long delivered() {
-        return delivered.get();
+        return delivered.get() + deliveredLate.get();
     }
 
     /** How many messages of this stream have been dropped instead. */
@@ -333,7 +362,12 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     Acknowledgement acknowledgement() {
         // Heartbeats before messages: the response to a heartbeat counts at least the messages that came before it.
         long heartbeats = linkHeartbeats();
-        return new Acknowledgement(delivered(), refused(), heartbeats);
+        return new Acknowledgement(delivered(), refused(), heartbeats, window());
+    }
+
+    /** The flow control of groups now; null if the stream carries none. */
+    @Nullable GroupWindow window() {
+        return groups == null ? null : groups.window(position.get());
     }
 
     /** How many link heartbeats this stream has brought. */
@@ -364,6 +398,26 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
         pending = taken;
         return false;
+    }
+
+    @Override
+    public boolean envelope(Envelope envelope, int encodedBytes) {
+        failIfClosed();
+        withRaft = true;
+        GroupBacklogs.Result result = Objects.requireNonNull(groups).take(envelope, encodedBytes, deliveredLate);
+        withRaft = false;
+        position.setRelease(position.getPlain() + GroupFrames.cost(encodedBytes));
+        if (result == GroupBacklogs.Result.DROPPED) {
+            increment(refused);
+        } else {
+            received.add(envelope.message().getType(), encodedBytes);
+        }
+        if (result == GroupBacklogs.Result.TAKEN) {
+            increment(delivered);
+        }
+        envelopesInTurn = (envelopesInTurn + 1) % ENVELOPES_PER_TURN;
+        hasYielded = envelopesInTurn == 0 || result == GroupBacklogs.Result.FULL;
+        return !hasYielded;
     }
 
     @Override

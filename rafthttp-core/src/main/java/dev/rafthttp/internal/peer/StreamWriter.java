@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
@@ -51,6 +52,7 @@ final class StreamWriter {
     private final StreamType type;
     private final Lane lane;
     private final SendQueue queue;
+    private final GroupQueue grouped;
     private final TransportConfig config;
     private final Clock clock;
     private final WriteScheduler writes;
@@ -62,6 +64,7 @@ final class StreamWriter {
 
     // Written in the mailbox, and read by senders and for the status.
     private volatile Phase phase;
+    private volatile boolean refusesGroups;
     private volatile long lastWriteNanos;
     private volatile long underWay;
     private volatile long heardNanos;
@@ -87,6 +90,7 @@ final class StreamWriter {
         this.lane = type.lane();
         this.queue = queue;
         this.config = environment.config();
+        this.grouped = new GroupQueue(config.queueMessages(), config.queueBytes());
         this.clock = environment.scheduler();
         this.writes = environment.writeScheduler();
         this.stats = stats;
@@ -114,6 +118,22 @@ final class StreamWriter {
         return queue.offer(message, bytes, messageClass);
     }
 
+    /** Queues a message of a group, which waits for the next {@link #flush}. Returns why it was not queued, or null if it was. */
+    @Nullable DropReason offer(Envelope envelope) {
+        if (!isUsable()) {
+            return DropReason.UNREACHABLE;
+        }
+        if (refusesGroups) {
+            return DropReason.GROUPS_UNSUPPORTED;
+        }
+        if (grouped.offer(envelope)) {
+            return null;
+        }
+        // The queue may be full of the caller's own batch.
+        flushNow();
+        return grouped.offer(envelope) ? null : DropReason.QUEUE_FULL;
+    }
+
     /** Queues a message as soon as the queue has space for it, and flushes. The stage is completed when it is queued. */
     CompletionStage<Void> offerWithBackpressure(Message message, int bytes, MessageClass messageClass) {
         CompletionStage<Void> queued = queue.offerWithBackpressure(message, bytes, messageClass);
@@ -123,7 +143,7 @@ final class StreamWriter {
 
     /** Lets a thread write what is queued, perhaps this one. Never blocks. */
     void flush() {
-        if (queue.messages() == 0) {
+        if (queue.messages() == 0 && grouped.messages() == 0) {
             return;
         }
         if (flusher.isIdle() && (!isAttached() || isForSender(clock.nanoTime()))) {
@@ -145,6 +165,9 @@ final class StreamWriter {
     /** Writes the next piece. Returns whether it waits for the end of that write. */
     private boolean step() {
         OutboundStream stream = current;
+        if (refusesGroups) {
+            dropGrouped(DropReason.GROUPS_UNSUPPORTED);
+        }
         if (stream != null) {
             try {
                 if (writeNext(stream)) {
@@ -199,6 +222,13 @@ final class StreamWriter {
             queue.release();
             stats.dropped(lane, message, reason);
         }
+        dropGrouped(reason);
+    }
+
+    private void dropGrouped(DropReason reason) {
+        if (grouped.messages() > 0) {
+            grouped.drain().forEach(each -> stats.dropped(lane, each.group(), each.message(), reason));
+        }
     }
 
     // Streams.
@@ -215,7 +245,7 @@ final class StreamWriter {
 
     OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions) {
         OutboundStream stream = new OutboundStream(
-                new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged, extensions);
+                new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged, extensions, grouped);
         mailbox.execute(() -> adopt(stream));
         return stream;
     }
@@ -232,6 +262,7 @@ final class StreamWriter {
         current = stream;
         heardNanos = clock.nanoTime();
         idleAllowanceNanos = stream.idleAllowanceNanos();
+        refusesGroups = !stream.hasGroups();
         phase = Phase.ATTACHED;
         writesInARow = 0;
         stream.opened();
@@ -272,6 +303,7 @@ final class StreamWriter {
 
     private void end(OutboundStream stream, Throwable cause, Phase next) {
         current = null;
+        refusesGroups = false;
         phase = closeCause == null ? next : Phase.DETACHED;
         endedNanos = clock.nanoTime();
         stream.end(cause);
@@ -345,8 +377,8 @@ final class StreamWriter {
 
     /** The lane at this moment. */
     LaneStatus status() {
-        int queued = queue.messages();
-        return stats.status(lane, isAttached(), queued, queue.bytes(), underWay);
+        int queued = queue.messages() + grouped.messages();
+        return stats.status(lane, isAttached(), queued, queue.bytes() + grouped.bytes(), underWay);
     }
 
     @Override

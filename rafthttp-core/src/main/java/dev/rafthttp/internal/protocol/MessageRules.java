@@ -77,11 +77,33 @@ public final class MessageRules {
         return m.getType() == MessageType.MsgSnap ? checkMembers(m, sender) : DropReason.WRONG_LANE;
     }
 
+    /**
+     * Checks a message of a group. Its {@code from} and {@code to} are replica IDs, of which only its Raft knows.
+     *
+     * @param lane {@link Lane#PIPELINE} for the message of an upload
+     * @return why it is refused; null if Raft may have it
+     */
+    public @Nullable DropReason checkInGroup(Message m, MemberId sender, Lane lane) {
+        DropReason wrongType = checkType(m);
+        if (wrongType != null) {
+            return wrongType;
+        }
+        if (lane == Lane.PIPELINE ? m.getType() != MessageType.MsgSnap : lane != Lane.inGroup(m.getType())) {
+            return DropReason.WRONG_LANE;
+        }
+        return removed.test(sender) ? DropReason.FROM_REMOVED : null;
+    }
+
     private @Nullable DropReason checkMembers(Message m, MemberId sender) {
         if (m.getTo() != local.value()) {
             return DropReason.TO_MISMATCH;
         }
         return removed.test(sender) ? DropReason.FROM_REMOVED : checkFrom(m, sender);
+    }
+
+    /** Checks a message of a group that the local member's own node wants to send. Returns why it is not sent; null if it may be. */
+    public @Nullable DropReason checkSentInGroup(Message m) {
+        return checkType(m);
     }
 
     /**

@@ -108,6 +108,9 @@ public final class Protocol {
     /** An {@linkplain #EXTENSIONS extension}: link heartbeats and acknowledgements back off while little flows. */
     public static final String QUIET = "quiet";
 
+    /** An {@linkplain #EXTENSIONS extension}: the stream also carries the messages of Raft groups. It needs {@link #FULL_ACKS}. */
+    public static final String GROUPS = "groups";
+
     /** An {@linkplain #EXTENSIONS extension}: the frames are wrapped into blocks with checksums. The writer wants them. */
     public static final String CRC32C = "crc32c";
 

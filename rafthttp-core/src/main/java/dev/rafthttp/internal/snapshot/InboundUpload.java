@@ -3,6 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.SnapshotProgress.RetryReason;
@@ -70,6 +71,7 @@ final class InboundUpload {
     private final UploadFolder folder;
     private final SnapshotReceiver receiver;
     private final Peer sender;
+    private final long group;
     private final long term;
     private final long index;
     private final Path path;
@@ -115,11 +117,12 @@ final class InboundUpload {
         this.folder = folder;
         this.receiver = receiver;
         this.sender = sender;
+        group = offer.group();
         term = offer.term();
         index = offer.index();
-        path = folder.pathOf(sender.id(), term, index);
+        path = folder.pathOf(sender.id(), offer);
         file = new PartialFile(path);
-        receipt = sender.receivingSnapshot(term, index);
+        receipt = sender.receivingSnapshot(group, term, index);
         receipt.meter().enter(State.RESUMING);
         inBackground(file::load, () -> enter(Phase.OPEN));
     }
@@ -127,6 +130,10 @@ final class InboundUpload {
     /** The ID of the last offer that was accepted; empty before the first. */
     String id() {
         return id;
+    }
+
+    long group() {
+        return group;
     }
 
     Peer sender() {
@@ -304,8 +311,11 @@ final class InboundUpload {
         try {
             Message message = extract(charge, taken);
             sender.acceptSnapshot(message);
-            outcome =
-                    Objects.requireNonNull(receiver.receive(message, taken), "the receiver of snapshots returned null");
+            outcome = Objects.requireNonNull(
+                    group == Envelope.NO_GROUP
+                            ? receiver.receive(message, taken)
+                            : receiver.receive(new Envelope(sender.id(), group, message), taken),
+                    "the receiver of snapshots returned null");
         } catch (Exception | Error e) {
             outcome = CompletableFuture.failedStage(e);
         }
@@ -358,7 +368,7 @@ final class InboundUpload {
         } catch (IOException | FrameTooLargeException e) {
             throw new UploadRefusedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
-        Optional<DropReason> broken = sender.checkSnapshot(message);
+        Optional<DropReason> broken = sender.checkSnapshot(group, message);
         if (broken.isPresent()) {
             throw new UploadRefusedException(
                     Refusal.of(broken.get()), broken.get().label());
@@ -415,7 +425,7 @@ final class InboundUpload {
                 Files.deleteIfExists(path);
             }
             if (outcome == Status.DONE) {
-                folder.deleteUpTo(index);
+                folder.deleteUpTo(group, index);
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());

@@ -1,10 +1,14 @@
 package dev.rafthttp.internal.snapshot;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.util.Clock;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +29,10 @@ public final class SnapshotScheduler {
 
     private final Clock clock;
     private final int maxConcurrent;
-    private final Set<Ticket> waiting = new LinkedHashSet<>();
+
+    /** By peer, in the order of their turns, so that a peer with a thousand snapshots to get keeps no other waiting. */
+    private final Map<MemberId, Set<Ticket>> waiting = new LinkedHashMap<>();
+
     private final Map<Object, Ticket> running = new HashMap<>();
 
     private long bytesPerSecond;
@@ -84,11 +91,13 @@ public final class SnapshotScheduler {
 
     /** A snapshot's place in the queue. */
     final class Ticket {
+        private final MemberId peer;
         private final Object key;
         private final Runnable start;
 
         /** @param key two snapshots with equal keys are not sent at the same time */
-        Ticket(Object key, Runnable start) {
+        Ticket(MemberId peer, Object key, Runnable start) {
+            this.peer = peer;
             this.key = key;
             this.start = start;
         }
@@ -96,7 +105,7 @@ public final class SnapshotScheduler {
         /** Starts the snapshot, now or when its turn has come. */
         void enqueue() {
             synchronized (SnapshotScheduler.this) {
-                waiting.add(this);
+                waiting.computeIfAbsent(peer, any -> new LinkedHashSet<>()).add(this);
             }
             startNext();
         }
@@ -104,7 +113,7 @@ public final class SnapshotScheduler {
         /** The snapshot has ended, or no longer waits. */
         void release() {
             synchronized (SnapshotScheduler.this) {
-                waiting.remove(this);
+                waiting.computeIfPresent(peer, (any, queue) -> queue.remove(this) && queue.isEmpty() ? null : queue);
                 running.remove(key, this);
             }
             startNext();
@@ -116,18 +125,32 @@ public final class SnapshotScheduler {
     }
 
     private synchronized Optional<Ticket> takeNext() {
-        Optional<Ticket> next = waiting.stream()
-                .filter(each -> running.size() < maxConcurrent && !running.containsKey(each.key))
+        if (running.size() >= maxConcurrent) {
+            return Optional.empty();
+        }
+        Optional<Ticket> next = waiting.entrySet().stream()
+                .filter(queue -> runningTo(queue.getKey()) < Peer.MAX_SNAPSHOTS)
+                .flatMap(queue -> queue.getValue().stream())
+                .filter(each -> !running.containsKey(each.key))
                 .findFirst();
         next.ifPresent(ticket -> {
-            waiting.remove(ticket);
+            Set<Ticket> queue = Objects.requireNonNull(waiting.remove(ticket.peer));
+            queue.remove(ticket);
+            if (!queue.isEmpty()) {
+                waiting.put(ticket.peer, queue);
+            }
             running.put(ticket.key, ticket);
         });
         return next;
     }
 
+    private long runningTo(MemberId peer) {
+        return running.values().stream().filter(each -> each.peer.equals(peer)).count();
+    }
+
     @Override
     public synchronized String toString() {
-        return running.size() + " of " + maxConcurrent + " snapshots are being sent, " + waiting.size() + " wait";
+        return running.size() + " of " + maxConcurrent + " snapshots are being sent, "
+                + waiting.values().stream().mapToInt(Set::size).sum() + " wait";
     }
 }

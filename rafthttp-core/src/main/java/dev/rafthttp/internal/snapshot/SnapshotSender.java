@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
@@ -8,6 +9,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.Closeable;
@@ -36,7 +38,7 @@ public final class SnapshotSender {
     private final Set<Job> underWay = new CopyOnWriteArraySet<>();
 
     /** The receiver has one upload for each. */
-    private record Key(MemberId peer, long term, long index) {}
+    private record Key(MemberId peer, long group, long term, long index) {}
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
         this.environment = environment;
@@ -46,10 +48,11 @@ public final class SnapshotSender {
     }
 
     /** Does what {@code RaftTransport.sendSnapshot} says. */
-    public CompletionStage<Void> send(Message message, InputStream data, long size) {
+    public CompletionStage<Void> send(long group, Message message, InputStream data, long size) {
         Job job;
         try {
-            job = new Job(message, data, size, peer.sendingSnapshot(message, underWay.size()));
+            job = new Job(
+                    message, data, size, peer.sendingSnapshot(group, message, underWayIn(group), underWay.size()));
         } catch (RaftTransportException e) {
             return unsent(data, e);
         }
@@ -59,6 +62,11 @@ public final class SnapshotSender {
             close();
         }
         return job.outcome.minimalCompletionStage();
+    }
+
+    private int underWayIn(long group) {
+        return (int)
+                underWay.stream().filter(job -> job.delivery.group() == group).count();
     }
 
     /** Closes the data of a snapshot that is not sent. */
@@ -107,8 +115,12 @@ public final class SnapshotSender {
             this.delivery = delivery;
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
             ticket = peer.dialect() == Dialect.PUSH
-                    ? scheduler.new Ticket(new Key(peer.id(), metadata.getTerm(), metadata.getIndex()), this::upload)
-                    : scheduler.new Ticket(this, this::post);
+                    ? scheduler
+                    .new Ticket(
+                            peer.id(),
+                            new Key(peer.id(), delivery.group(), metadata.getTerm(), metadata.getIndex()),
+                            this::upload)
+                    : scheduler.new Ticket(peer.id(), this, this::post);
             delivery.meter().setTotal(size < 0 ? -1 : size + message.getSerializedSize() + Long.BYTES);
         }
 
@@ -118,7 +130,12 @@ public final class SnapshotSender {
         }
 
         private void post() {
-            run(() -> client.post(message, data, size, delivery, scheduler));
+            if (delivery.group() == Envelope.NO_GROUP) {
+                run(() -> client.post(message, data, size, delivery, scheduler));
+            } else {
+                fail(new PeerUnreachableException("peer " + peer.id() + " takes no uploads, which the snapshot"
+                        + LogText.ofGroup(delivery.group()) + " needs"));
+            }
         }
 
         private void run(Supplier<SnapshotTransfer> way) {

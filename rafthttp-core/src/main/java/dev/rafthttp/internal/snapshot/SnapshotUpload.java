@@ -20,6 +20,7 @@ import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
@@ -214,7 +215,7 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private UploadRequest controlRequest() {
         if (phase == Phase.OFFER) {
-            return new Offer(metadata.getTerm(), metadata.getIndex(), buffer.length());
+            return new Offer(delivery.group(), metadata.getTerm(), metadata.getIndex(), buffer.length());
         }
         if (phase == Phase.CANCEL) {
             return new Cancel(accepted().id());
@@ -612,7 +613,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     private RaftTransportException error(String what, @Nullable Throwable cause) {
-        String message = "the snapshot to peer " + peer.id() + " " + what;
+        String message = "the snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id() + " " + what;
         return cause == null ? new PeerUnreachableException(message) : new PeerUnreachableException(message, cause);
     }
 

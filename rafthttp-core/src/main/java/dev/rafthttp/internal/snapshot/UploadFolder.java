@@ -1,8 +1,10 @@
 package dev.rafthttp.internal.snapshot;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.spi.FileSnapshotStore;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -28,8 +30,8 @@ final class UploadFolder {
     /** Raft offers a snapshot again within seconds, and a leader that restarts within minutes. */
     static final Duration MAX_AGE = Duration.ofHours(1);
 
-    private static final Pattern PARTIAL =
-            Pattern.compile("upload-(\\p{XDigit}{16})-\\p{XDigit}{16}-(\\p{XDigit}{16})\\.part");
+    private static final Pattern PARTIAL = Pattern.compile(
+            "upload-(\\p{XDigit}{16})-(?:group-(\\p{XDigit}{16})-)?\\p{XDigit}{16}-(\\p{XDigit}{16})\\.part");
     private static final String TAKEN_SUFFIX = ".taken";
     private static final HexFormat HEX = HexFormat.of();
 
@@ -37,7 +39,7 @@ final class UploadFolder {
     private final SnapshotRetention retention;
     private final Predicate<Path> isInUse;
 
-    private record Unused(Path path, long sender, long index, long bytes, Instant modified) {}
+    private record Unused(Path path, long sender, long group, long index, long bytes, Instant modified) {}
 
     UploadFolder(FileSnapshotStore store, SnapshotRetention retention, Predicate<Path> isInUse) {
         this.retention = retention;
@@ -46,10 +48,11 @@ final class UploadFolder {
     }
 
     /** Each sender has files of its own, so that no member can alter another's upload. */
-    Path pathOf(MemberId sender, long term, long index) {
+    Path pathOf(MemberId sender, Offer offer) {
+        String group = offer.group() == Envelope.NO_GROUP ? "" : "group-" + HEX.toHexDigits(offer.group()) + "-";
         return store.folder()
-                .resolve("upload-" + HEX.toHexDigits(sender.value()) + "-" + HEX.toHexDigits(term) + "-"
-                        + HEX.toHexDigits(index) + ".part");
+                .resolve("upload-" + HEX.toHexDigits(sender.value()) + "-" + group + HEX.toHexDigits(offer.term()) + "-"
+                        + HEX.toHexDigits(offer.index()) + ".part");
     }
 
     /** The name of a file while it is handed over. From then on no upload is resumed from it, because Raft may have heard of it. */
@@ -71,8 +74,8 @@ final class UploadFolder {
     }
 
     /** Deletes what a snapshot has made useless. */
-    void deleteUpTo(long index) throws IOException {
-        delete(unused().stream().filter(file -> Long.compareUnsigned(file.index, index) <= 0));
+    void deleteUpTo(long group, long index) throws IOException {
+        delete(unused().stream().filter(file -> file.group == group && Long.compareUnsigned(file.index, index) <= 0));
     }
 
     /** @throws UploadRefusedException if the sender has used up its share of the folder */
@@ -132,7 +135,8 @@ final class UploadFolder {
                     unused.add(new Unused(
                             file,
                             HexFormat.fromHexDigitsToLong(name.group(1)),
-                            HexFormat.fromHexDigitsToLong(name.group(2)),
+                            name.group(2) == null ? Envelope.NO_GROUP : HexFormat.fromHexDigitsToLong(name.group(2)),
+                            HexFormat.fromHexDigitsToLong(name.group(3)),
                             Files.size(file),
                             Files.getLastModifiedTime(file).toInstant()));
                 }

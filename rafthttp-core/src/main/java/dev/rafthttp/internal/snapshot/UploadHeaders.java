@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The headers of uploads. Those without our prefix are from the IETF's resumable uploads and RFC 9530, in the syntax of RFC 8941. */
 public final class UploadHeaders {
-    /** In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. */
+    /** In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. Before them its group and a slash, if it has one. */
     public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
 
     /** In the response to an offer: the digest of the bytes before {@link #OFFSET}. */
@@ -43,7 +44,7 @@ public final class UploadHeaders {
     public static final String FALSE = "?0";
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,15}");
-    private static final Pattern TERM_AND_INDEX = Pattern.compile("(\\d{1,20})-(\\d{1,20})");
+    private static final Pattern TERM_AND_INDEX = Pattern.compile("(?:([1-9]\\d{0,19})/)?(\\d{1,20})-(\\d{1,20})");
     private static final Pattern LOCATION = Pattern.compile(".*" + Protocol.UPLOADS_PATH + "/([A-Za-z0-9-]{1,64})");
     private static final Pattern MAX_APPEND_SIZE = member("max-append-size=(\\d{1,15})");
     private static final Pattern CRC32C = member("crc32c=:([A-Za-z0-9+/]{6})(?:==)?:");
@@ -66,7 +67,8 @@ public final class UploadHeaders {
     }
 
     public static String snapshot(Offer offer) {
-        return Long.toUnsignedString(offer.term()) + "-" + Long.toUnsignedString(offer.index());
+        String group = offer.group() == Envelope.NO_GROUP ? "" : Long.toUnsignedString(offer.group()) + "/";
+        return group + Long.toUnsignedString(offer.term()) + "-" + Long.toUnsignedString(offer.index());
     }
 
     public static String location(String id) {
@@ -105,11 +107,13 @@ public final class UploadHeaders {
 
     /** The offer of a request. */
     public Offer offer() {
-        String expected = "TERM-INDEX, both decimal and below 2^64";
+        String expected = "TERM-INDEX or GROUP/TERM-INDEX, all decimal and below 2^64";
         Matcher name = match(SNAPSHOT, TERM_AND_INDEX, expected);
         long length = header.apply(LENGTH) == null ? -1 : number(LENGTH);
         try {
-            return new Offer(Long.parseUnsignedLong(name.group(1)), Long.parseUnsignedLong(name.group(2)), length);
+            long group = name.group(1) == null ? Envelope.NO_GROUP : Long.parseUnsignedLong(name.group(1));
+            return new Offer(
+                    group, Long.parseUnsignedLong(name.group(2)), Long.parseUnsignedLong(name.group(3)), length);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(SNAPSHOT + " " + name.group() + ": expected " + expected, e);
         }

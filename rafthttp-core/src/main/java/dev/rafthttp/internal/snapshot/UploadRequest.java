@@ -27,9 +27,10 @@ public sealed interface UploadRequest {
     /**
      * Begins or resumes an upload. It gets a new ID, so that no late part of an earlier try is taken.
      *
+     * @param group of the snapshot, or {@link dev.rafthttp.Envelope#NO_GROUP}
      * @param length of the content in bytes; -1 if unknown
      */
-    record Offer(long term, long index, long length) implements UploadRequest {}
+    record Offer(long group, long term, long index, long length) implements UploadRequest {}
 
     /** A request to an upload that an offer has begun. */
     sealed interface ToUpload extends UploadRequest {

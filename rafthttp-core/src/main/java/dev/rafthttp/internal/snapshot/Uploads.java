@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -8,6 +9,7 @@ import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
 import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -38,6 +40,10 @@ public final class Uploads {
     private static final int SMALL_BYTES = 256 << 10;
 
     private static final int MAX_SMALL = 64;
+
+    /** The same for all groups together: a member that returns gets a snapshot of each. */
+    private static final int MAX_SMALL_OF_GROUPS = 2 * Peer.MAX_SNAPSHOTS_OF_GROUPS;
+
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final PeerEnvironment environment;
@@ -155,7 +161,12 @@ public final class Uploads {
                     "peer " + sender.id() + (sender.isClosed() ? " has been removed" : " is paused"));
         }
         Offer offer = (Offer) request;
-        Path path = folder.pathOf(sender.id(), offer.term(), offer.index());
+        if (offer.group() != Envelope.NO_GROUP && !environment.takesGroups()) {
+            throw new UploadRefusedException(
+                    Refusal.INVALID_UPLOAD,
+                    "it is" + LogText.ofGroup(offer.group()) + ", and this member takes no groups");
+        }
+        Path path = folder.pathOf(sender.id(), offer);
         Optional<InboundUpload> active =
                 uploads.stream().filter(upload -> upload.uses(path)).findAny();
         return active.isPresent() ? active.get() : begin(sender, offer);
@@ -169,15 +180,20 @@ public final class Uploads {
             throw new UploadRefusedException(
                     Refusal.SNAPSHOTS_TOO_MANY, Peer.MAX_SNAPSHOTS + " from peer " + sender.id() + " already");
         }
-        if (own.stream().filter(upload -> upload.received() < SMALL_BYTES).count() >= MAX_SMALL) {
+        List<InboundUpload> small =
+                own.stream().filter(upload -> upload.received() < SMALL_BYTES).toList();
+        long smallOfGroup =
+                small.stream().filter(upload -> upload.group() == offer.group()).count();
+        if (smallOfGroup >= MAX_SMALL || small.size() >= MAX_SMALL_OF_GROUPS) {
             throw new UploadRefusedException(
                     Refusal.SNAPSHOTS_TOO_MANY,
-                    MAX_SMALL + " small ones from peer " + sender.id() + " within "
-                            + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
+                    (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small ones from peer "
+                            + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
-        folder.admit(sender.id(), folder.pathOf(sender.id(), offer.term(), offer.index()));
+        folder.admit(sender.id(), folder.pathOf(sender.id(), offer));
         LOG.info(
-                "receiving the snapshot of term {} and index {} from member {}",
+                "receiving the snapshot{} of term {} and index {} from member {}",
+                LogText.ofGroup(offer.group()),
                 offer.term(),
                 offer.index(),
                 sender.id());

@@ -1,10 +1,12 @@
 package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import java.util.EnumMap;
 import java.util.Map;
@@ -40,20 +42,20 @@ final class DropLog {
     }
 
     /** Logs a message to the peer that was dropped. */
-    void sending(Lane lane, Message m, DropReason reason) {
+    void sending(Lane lane, long group, Message m, DropReason reason) {
         switch (reason) {
-            case STREAM_LOST, UNREACHABLE, NO_ROUTE -> unreachable(lane, m, reason);
-            default -> dropped("to", lane, m, reason);
+            case STREAM_LOST, UNREACHABLE, NO_ROUTE -> unreachable(lane, group, m, reason);
+            default -> dropped("to", lane, group, m, reason);
         }
     }
 
-    private void unreachable(Lane lane, Message m, DropReason reason) {
+    private void unreachable(Lane lane, long group, Message m, DropReason reason) {
         unreachable.incrementAndGet();
         if (!told.get() && outageLog.acquire() >= 0 && told.compareAndSet(false, true)) {
             LOG.warn(
                     "dropped {} of {} bytes to peer {} ({} lane): {}; others are only counted until the peer can be"
                             + " reached again",
-                    m.getType(),
+                    LogText.typeIn(group, m.getType()),
                     m.getSerializedSize(),
                     peer,
                     lane.label(),
@@ -72,15 +74,15 @@ final class DropLog {
 
     /** Logs a message of the peer that was dropped because Raft is too slow. */
     void received(Lane lane, Message m, DropReason reason) {
-        dropped("from", lane, m, reason);
+        dropped("from", lane, Envelope.NO_GROUP, m, reason);
     }
 
-    private void dropped(String direction, Lane lane, Message m, DropReason reason) {
+    private void dropped(String direction, Lane lane, long group, Message m, DropReason reason) {
         long suppressed = acquire(reason);
         if (suppressed >= 0) {
             LOG.warn(
                     "dropped {} of {} bytes {} peer {} ({} lane): {}; {} more since the last such line",
-                    m.getType(),
+                    LogText.typeIn(group, m.getType()),
                     m.getSerializedSize(),
                     direction,
                     peer,
@@ -91,13 +93,13 @@ final class DropLog {
     }
 
     /** Logs a message that came on a stream of the peer and breaks a rule. */
-    void refused(Lane lane, Message m, DropReason reason) {
+    void refused(Lane lane, long group, Message m, DropReason reason) {
         long suppressed = acquire(reason);
         if (suppressed >= 0) {
             LOG.warn(
                     "refused {} from member {} to member {}, which came to member {} on the {} stream of peer {}: {};"
                             + " {} more since the last such line",
-                    m.getType(),
+                    LogText.typeIn(group, m.getType()),
                     Long.toHexString(m.getFrom()),
                     Long.toHexString(m.getTo()),
                     local,

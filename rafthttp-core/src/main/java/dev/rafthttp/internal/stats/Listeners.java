@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Clock;
@@ -38,8 +39,11 @@ public final class Listeners {
     }
 
     /** A message to a member that is not a peer was dropped. */
-    public void droppedForUnknown(MemberId id, MessageType type) {
-        all.forEach(each -> guarded(() -> each.forUnknown(id).dropped(Lane.of(type), type, DropReason.UNKNOWN_PEER)));
+    public void droppedForUnknown(MemberId id, long group, MessageType type) {
+        Consumer<PeerListener> event = group == Envelope.NO_GROUP
+                ? peer -> peer.dropped(Lane.of(type), type, DropReason.UNKNOWN_PEER)
+                : peer -> peer.dropped(Lane.inGroup(type), group, type, DropReason.UNKNOWN_PEER);
+        all.forEach(each -> guarded(() -> event.accept(each.forUnknown(id))));
     }
 
     /** As {@link TransportListener#exchangeFailed}. */

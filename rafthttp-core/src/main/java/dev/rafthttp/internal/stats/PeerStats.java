@@ -2,6 +2,7 @@ package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -163,16 +164,37 @@ public class PeerStats {
 
     /** A message to the peer is dropped. */
     public void dropped(Lane lane, Message m, DropReason reason) {
+        dropped(lane, Envelope.NO_GROUP, m, reason);
+    }
+
+    /** The same in a group. What only this group suffers is reported to it alone, or all groups would take the peer for unreachable. */
+    public void dropped(Lane lane, long group, Message m, DropReason reason) {
+        boolean isInGroup = group != Envelope.NO_GROUP;
         counters(lane).dropped(reason);
-        listeners.tell(each -> each.dropped(lane, m.getType(), reason));
-        boolean isPostsEnd = reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE;
+        listeners.tell(
+                isInGroup
+                        ? each -> each.dropped(lane, group, m.getType(), reason)
+                        : each -> each.dropped(lane, m.getType(), reason));
+        boolean isPostsEnd =
+                lane == Lane.PIPELINE && (reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE);
         if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
-            reports.snapshot(peer, SnapshotStatus.FAILURE);
+            reportSnapshot(group, m, SnapshotStatus.FAILURE);
         }
-        if (!closed && reason != DropReason.PAUSED) {
+        if (closed || reason == DropReason.PAUSED) {
+            return;
+        }
+        boolean isOutage = reason == DropReason.STREAM_LOST || reason == DropReason.UNREACHABLE;
+        if (!isInGroup || (isOutage && !isPostsEnd)) {
             outage.lost();
-            dropLog.sending(lane, m, reason);
+        } else if (lane != Lane.PIPELINE) {
+            reports.dropped(peer, group, reason);
         }
+        dropLog.sending(lane, group, m, reason);
+    }
+
+    /** Tells Raft how the sending of a MsgSnap has ended. */
+    public void reportSnapshot(long group, Message m, SnapshotStatus status) {
+        reports.snapshot(new Envelope(peer, group, m), status);
     }
 
     /**
@@ -281,6 +303,10 @@ public class PeerStats {
 
     /** The peer has taken a message that was posted. */
     public void posted(Message m, long tookNanos) {
+        posted(Envelope.NO_GROUP, m, tookNanos);
+    }
+
+    private void posted(long group, Message m, long tookNanos) {
         counters(Lane.PIPELINE).delivered(1);
         if (isMsgApp(m)) {
             follower.succeeded(tookNanos, 1);
@@ -288,17 +314,21 @@ public class PeerStats {
         activity.posted();
         outageEnded();
         if (m.getType() == MessageType.MsgSnap) {
-            reports.snapshot(peer, SnapshotStatus.FINISH);
+            reportSnapshot(group, m, SnapshotStatus.FINISH);
         }
     }
 
     /** The peer answered a post, and has not taken its message. */
     public void postRefused(Message m, RaftTransportException cause) {
-        dropped(Lane.PIPELINE, m, DropReason.REFUSED);
+        postRefused(Envelope.NO_GROUP, m, cause);
+    }
+
+    private void postRefused(long group, Message m, RaftTransportException cause) {
+        dropped(Lane.PIPELINE, group, m, DropReason.REFUSED);
         if (cause instanceof RemovedMemberException removed) {
             reports.removed(removed);
         }
-        postEnded(m, cause);
+        postEnded(group, m, cause);
     }
 
     /**
@@ -307,15 +337,19 @@ public class PeerStats {
      * @param begun whether a part of it may have been written
      */
     public void postFailed(Message m, boolean begun, Throwable cause) {
+        postFailed(Envelope.NO_GROUP, m, begun, cause);
+    }
+
+    private void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (begun) {
             inDoubt(Lane.PIPELINE, 1);
         } else {
-            dropped(Lane.PIPELINE, m, DropReason.UNREACHABLE);
+            dropped(Lane.PIPELINE, group, m, DropReason.UNREACHABLE);
         }
-        postEnded(m, cause);
+        postEnded(group, m, cause);
     }
 
-    private void postEnded(Message m, Throwable cause) {
+    private void postEnded(long group, Message m, Throwable cause) {
         if (isMsgApp(m)) {
             follower.failed(1);
         }
@@ -323,9 +357,9 @@ public class PeerStats {
         countIfError(cause);
         activity.postFailed();
         if (m.getType() == MessageType.MsgSnap) {
-            reports.snapshot(peer, SnapshotStatus.FAILURE);
+            reportSnapshot(group, m, SnapshotStatus.FAILURE);
         }
-        if (!closed) {
+        if (!closed && group == Envelope.NO_GROUP) {
             outage.lost();
             LOG.debug("a post of {} to peer {} failed: {}", m.getType(), peer, cause.toString());
         }
@@ -336,13 +370,13 @@ public class PeerStats {
     }
 
     /** A snapshot with its data begins to be sent. It ends as sent, refused or failed. */
-    public SnapshotMeter snapshotSending(long term, long index) {
+    public SnapshotMeter snapshotSending(long group, long term, long index) {
         listeners.tell(PeerListener::snapshotSending);
-        return meter(true, term, index);
+        return meter(true, group, term, index);
     }
 
-    private SnapshotMeter meter(boolean outbound, long term, long index) {
-        SnapshotMeter meter = new SnapshotMeter(outbound, term, index, clock, this);
+    private SnapshotMeter meter(boolean outbound, long group, long term, long index) {
+        SnapshotMeter meter = new SnapshotMeter(outbound, group, term, index, clock, this);
         snapshots.add(meter);
         return meter;
     }
@@ -368,9 +402,9 @@ public class PeerStats {
      *
      * @param bytes of the message and the snapshot data
      */
-    public void snapshotSent(Message m, long bytes, long tookNanos) {
+    public void snapshotSent(long group, Message m, long bytes, long tookNanos) {
         listeners.tell(each -> each.snapshotSent(bytes, tookNanos));
-        posted(m, tookNanos);
+        posted(group, m, tookNanos);
     }
 
     /**
@@ -378,9 +412,9 @@ public class PeerStats {
      *
      * @param bytes how many were handed to the network
      */
-    public void snapshotRefused(Message m, long bytes, RaftTransportException cause) {
+    public void snapshotRefused(long group, Message m, long bytes, RaftTransportException cause) {
         listeners.tell(each -> each.snapshotSendFailed(bytes));
-        postRefused(m, cause);
+        postRefused(group, m, cause);
     }
 
     /**
@@ -389,9 +423,9 @@ public class PeerStats {
      * @param begun whether it is unknown if the peer has the snapshot. If false, nothing of it was written
      * @param bytes how many were handed to the network
      */
-    public void snapshotFailed(Message m, boolean begun, long bytes, RaftTransportException cause) {
+    public void snapshotFailed(long group, Message m, boolean begun, long bytes, RaftTransportException cause) {
         listeners.tell(each -> each.snapshotSendFailed(bytes));
-        postFailed(m, begun, cause);
+        postFailed(group, m, begun, cause);
     }
 
     // Messages and streams from the peer.
@@ -409,14 +443,22 @@ public class PeerStats {
 
     /** A message of the peer is dropped instead of given to Raft. A refused post is logged where it is answered. */
     public void droppedReceived(Lane lane, Message m, DropReason reason) {
+        droppedReceived(lane, Envelope.NO_GROUP, m, reason);
+    }
+
+    /** The same in a group. */
+    public void droppedReceived(Lane lane, long group, Message m, DropReason reason) {
         counters(lane).dropped(reason);
-        listeners.tell(each -> each.droppedReceived(lane, m.getType(), reason));
+        listeners.tell(
+                group == Envelope.NO_GROUP
+                        ? each -> each.droppedReceived(lane, m.getType(), reason)
+                        : each -> each.droppedReceived(lane, group, m.getType(), reason));
         switch (reason) {
             case PAUSED, CLOSED -> {}
             case PROPOSALS_FULL -> dropLog.received(lane, m, reason);
             default -> {
                 if (lane != Lane.PIPELINE) {
-                    dropLog.refused(lane, m, reason);
+                    dropLog.refused(lane, group, m, reason);
                 }
             }
         }
@@ -470,9 +512,9 @@ public class PeerStats {
     }
 
     /** A snapshot with its data begins to arrive. One of the next two methods tells how that ended. */
-    public SnapshotMeter snapshotReceiving(long term, long index) {
+    public SnapshotMeter snapshotReceiving(long group, long term, long index) {
         listeners.tell(PeerListener::snapshotReceiving);
-        return meter(false, term, index);
+        return meter(false, group, term, index);
     }
 
     /** A snapshot is stored, and Raft has its message. */

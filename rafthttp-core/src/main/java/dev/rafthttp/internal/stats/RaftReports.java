@@ -1,5 +1,8 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
@@ -9,7 +12,10 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogText;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +40,9 @@ public final class RaftReports {
     private final Executor inTurn;
     private final Clock clock;
     private final AtomicReference<@Nullable RemovalStatus> removal = new AtomicReference<>();
+    private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
+
+    private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor must not reject a report */
     public RaftReports(RaftCallback raft, Executor executor, Clock clock) {
@@ -55,8 +64,25 @@ public final class RaftReports {
     }
 
     /** The sending of a snapshot has ended. */
-    public void snapshot(MemberId peer, SnapshotStatus status) {
-        report("a snapshot to peer " + peer + " ended with " + status, () -> raft.reportSnapshot(peer, status));
+    public void snapshot(Envelope snapshot, SnapshotStatus status) {
+        String what = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer() + " ended with "
+                + status;
+        if (snapshot.group() == Envelope.NO_GROUP) {
+            report(what, () -> raft.reportSnapshot(snapshot.peer(), status));
+        } else if (raft instanceof GroupCallback groups) {
+            reportInTurn(what, () -> groups.reportSnapshot(snapshot, status));
+        }
+    }
+
+    /** A message of a group was dropped. Nothing is added while an equal report waits. */
+    public void dropped(MemberId peer, long group, DropReason reason) {
+        Drop drop = new Drop(peer, group, reason);
+        if (raft instanceof GroupCallback groups && waitingDrops.add(drop)) {
+            reportInTurn("messages" + LogText.ofGroup(group) + " to peer " + peer + " were dropped", () -> {
+                waitingDrops.remove(drop);
+                groups.reportDropped(peer, group, reason);
+            });
+        }
     }
 
     /** A peer says that this member has been removed. Only the first call is reported. */

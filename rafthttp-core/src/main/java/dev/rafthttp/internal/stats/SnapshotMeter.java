@@ -19,6 +19,7 @@ public final class SnapshotMeter {
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final boolean outbound;
+    private final long group;
     private final long term;
     private final long index;
     private final Clock clock;
@@ -39,8 +40,9 @@ public final class SnapshotMeter {
 
     private record Sample(long nanos, long moved) {}
 
-    SnapshotMeter(boolean outbound, long term, long index, Clock clock, PeerStats stats) {
+    SnapshotMeter(boolean outbound, long group, long term, long index, Clock clock, PeerStats stats) {
         this.outbound = outbound;
+        this.group = group;
         this.term = term;
         this.index = index;
         this.clock = clock;
@@ -114,6 +116,7 @@ public final class SnapshotMeter {
         long rate = (long) (1e9 * (moved - older.moved) / Math.max(1, now - older.nanos));
         return new SnapshotProgress(
                 outbound,
+                group,
                 term,
                 index,
                 state,

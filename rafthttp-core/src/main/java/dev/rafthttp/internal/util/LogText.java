@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.util;
 
+import dev.rafthttp.Envelope;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -35,5 +37,15 @@ public final class LogText {
         return line.length() <= QUOTED_CHARACTERS
                 ? '"' + line + '"'
                 : '"' + line.substring(0, QUOTED_CHARACTERS) + "\"…";
+    }
+
+    /** The type of a message, and its group if it has one: {@code MsgApp of group 7}. */
+    public static String typeIn(long group, MessageType type) {
+        return type + ofGroup(group);
+    }
+
+    /** A blank and {@code of group 7}; empty for no group. */
+    public static String ofGroup(long group) {
+        return group == Envelope.NO_GROUP ? "" : " of group " + Long.toUnsignedString(group);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,8 @@ class AcknowledgementReaderTest {
     private static final List<Long> NUMBERS = List.of(0L, 1L, 0x0102_0304_0506_0708L, 0xFFFF_FFFF_FFFF_FFFFL);
 
     private final List<Long> read = new ArrayList<>();
-    private final AcknowledgementReader reader = new AcknowledgementReader(false, ack -> read.add(ack.delivered()));
+    private final AcknowledgementReader reader =
+            new AcknowledgementReader(Extensions.NONE, ack -> read.add(ack.delivered()));
 
     @Test
     void shouldReadEveryNumberWhenCutAtAnyByte() {
@@ -50,7 +52,8 @@ class AcknowledgementReaderTest {
         LongStream.of(1, 2, 3, 4, 5, -1).forEach(bytes::putLong);
         for (int cut = 0; cut <= bytes.capacity(); cut++) {
             List<Acknowledgement> acks = new ArrayList<>();
-            AcknowledgementReader full = new AcknowledgementReader(true, acks::add);
+            AcknowledgementReader full = new AcknowledgementReader(
+                    new Extensions(true, false, false, Optional.empty(), Optional.empty()), acks::add);
 
             full.read(bytes.slice(0, cut));
             assertThat(acks).hasSize(cut / (3 * Long.BYTES));

@@ -27,7 +27,8 @@ class BlockStreamTest {
     private static final Throwable LOST = new IOException("lost");
 
     private final CountedDeflate deflate = new CountedDeflate();
-    private final Extensions extensions = new Extensions(true, false, Optional.of("crc32c"), Optional.of(deflate));
+    private final Extensions extensions =
+            new Extensions(true, false, false, Optional.of("crc32c"), Optional.of(deflate));
     private final PeerBench bench = new PeerBench();
     private final ScriptedSink sink = new ScriptedSink();
 

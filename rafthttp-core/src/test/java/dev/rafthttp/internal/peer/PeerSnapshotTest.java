@@ -31,7 +31,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFinishOnceWhenThePeerHasTakenIt() {
-        SnapshotDelivery delivery = bench.peer.sendingSnapshot(SNAPSHOT, 0);
+        SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
         assertThat(bench.metrics.count("snapshotSending")).isEqualTo(1);
         delivery.wrote(1000);
         delivery.wrote(24);
@@ -53,17 +53,17 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInThePipelinesAccountWhateverBecomesOfIt() {
         PeerUnreachableException refusal = new PeerUnreachableException("disk full");
-        SnapshotDelivery taken = bench.peer.sendingSnapshot(SNAPSHOT, 0);
+        SnapshotDelivery taken = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
         taken.begun();
         taken.begun();
         taken.delivered();
-        SnapshotDelivery refused = bench.peer.sendingSnapshot(SNAPSHOT, 0);
+        SnapshotDelivery refused = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
         refused.begun();
         refused.refused(refusal);
-        SnapshotDelivery broken = bench.peer.sendingSnapshot(SNAPSHOT, 0);
+        SnapshotDelivery broken = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
         broken.begun();
         broken.failed(RESET);
-        bench.peer.sendingSnapshot(SNAPSHOT, 0).failed(RESET);
+        bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0).failed(RESET);
         bench.settle();
 
         LaneStatus pipeline = bench.status(Lane.PIPELINE);
@@ -79,7 +79,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureOnceAndThePeerUnreachableWhenItFails() {
-        SnapshotDelivery delivery = bench.peer.sendingSnapshot(SNAPSHOT, 0);
+        SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
 
         delivery.failed(RESET);
         delivery.failed(RESET);
@@ -97,7 +97,7 @@ class PeerSnapshotTest {
     void shouldReportThatThisMemberIsRemovedWhenThePeerSaysSo() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
-        bench.peer.sendingSnapshot(SNAPSHOT, 0).refused(removed);
+        bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0).refused(removed);
         bench.settle();
 
         assertThat(bench.raft.removals()).containsExactly(removed);
@@ -108,7 +108,7 @@ class PeerSnapshotTest {
     void shouldReportFailureAndNotThePeerWhenItIsPaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(SNAPSHOT, 0))
+        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 is paused");
 
@@ -120,7 +120,7 @@ class PeerSnapshotTest {
     void shouldReportFailureWhenThePeerIsRemoved() {
         bench.peer.close();
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(SNAPSHOT, 0))
+        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 has been removed or closed");
 
@@ -133,7 +133,7 @@ class PeerSnapshotTest {
                 .setContext(ByteString.copyFrom(new byte[1 << 10]))
                 .build();
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(large, 0))
+        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, large, 0, 0))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessage("the message of the snapshot to peer 2 has " + large.getSerializedSize()
                         + " bytes without its data, above the limit of 1024");
@@ -143,9 +143,9 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureWhenTooManyAreUnderWay() {
-        bench.peer.sendingSnapshot(SNAPSHOT, Peer.MAX_SNAPSHOTS - 1);
+        bench.peer.sendingSnapshot(0, SNAPSHOT, Peer.MAX_SNAPSHOTS - 1, 0);
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(SNAPSHOT, Peer.MAX_SNAPSHOTS))
+        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, SNAPSHOT, Peer.MAX_SNAPSHOTS, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("8 snapshots are already being sent to peer 2, which is the limit");
 
@@ -162,7 +162,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureOnceWhenItEndsAfterThePeerWasRemoved() {
-        SnapshotDelivery delivery = bench.peer.sendingSnapshot(SNAPSHOT, 0);
+        SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
         bench.peer.close();
 
         delivery.failed(RESET);
@@ -175,9 +175,9 @@ class PeerSnapshotTest {
     @Test
     void shouldCountWhatComes() {
         bench.peer.acceptSnapshot(SNAPSHOT);
-        bench.peer.receivingSnapshot(1, 1).taken(5000);
+        bench.peer.receivingSnapshot(0, 1, 1).taken(5000);
         bench.peer.acceptSnapshot(SNAPSHOT);
-        bench.peer.receivingSnapshot(1, 1).failed(100);
+        bench.peer.receivingSnapshot(0, 1, 1).failed(100);
 
         assertThat(bench.peer.status().received()).isEqualTo(2);
         assertThat(bench.metrics.count("snapshotReceiving")).isEqualTo(2);

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The extension {@code quiet}, with the default timeouts. What the peer writes is brought back to it, as if by the other member. */
 class QuietStreamTest {
-    private static final Extensions QUIET = new Extensions(true, true, Optional.empty(), Optional.empty());
+    private static final Extensions QUIET = new Extensions(true, true, false, Optional.empty(), Optional.empty());
 
     private TransportConfig config = PeerFixture.config(QuietStreamTest::usual);
     private PeerBench bench = new PeerBench(QuietStreamTest::usual, false);

@@ -72,7 +72,7 @@ final class Link implements PeerListener {
     CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
         offered(message);
         snapshotsUnderWay++;
-        return snapshots.send(message, data, size).whenComplete((done, failure) -> snapshotsUnderWay--);
+        return snapshots.send(0, message, data, size).whenComplete((done, failure) -> snapshotsUnderWay--);
     }
 
     /** Sends a message, or queues it for the next flush. */

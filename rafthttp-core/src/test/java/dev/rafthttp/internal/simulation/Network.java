@@ -228,7 +228,7 @@ final class Network {
         if (world.chance(4)) {
             offered.remove(Protocol.FULL_ACKS);
         }
-        Extensions picked = Extensions.pick(reader.config, world.chance(3), offered::contains);
+        Extensions picked = Extensions.pick(reader.config, world.chance(3), false, offered::contains);
         world.require(offer.retain(tokens(picked)::contains).equals(picked), () -> "the writer does not use " + picked);
         tokens(picked).forEach(checker::saw);
         return picked;
@@ -374,7 +374,7 @@ final class Network {
             near().hasChecksums = agreed.hasChecksums();
             OutboundStream attached = peer.attach(type, near(), agreed);
             stream = attached;
-            AcknowledgementReader acks = new AcknowledgementReader(agreed.hasFullAcks(), attached::acknowledged);
+            AcknowledgementReader acks = new AcknowledgementReader(agreed, attached::acknowledged);
             near().readBy(new Socket.Reader() {
                 @Override
                 public boolean bytes(ByteBuffer arrived) {

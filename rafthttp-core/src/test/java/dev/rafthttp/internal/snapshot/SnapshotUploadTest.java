@@ -94,7 +94,7 @@ class SnapshotUploadTest {
     }
 
     private CompletableFuture<Void> send(long index, InputStream data, long size) {
-        return sender.send(UploadFixture.message(index), data, size).toCompletableFuture();
+        return sender.send(0, UploadFixture.message(index), data, size).toCompletableFuture();
     }
 
     private CompletableFuture<Void> send(long index, ByteString data) {
@@ -118,7 +118,7 @@ class SnapshotUploadTest {
     /** Leaves a file as an earlier try would. */
     private Path leave(long index, ByteString data) throws IOException {
         Path file = new UploadFolder(receiver.store, SnapshotRetention.NONE, any -> false)
-                .pathOf(receiver.sender.id(), 0, index);
+                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1));
         return Files.write(file, data.toByteArray());
     }
 

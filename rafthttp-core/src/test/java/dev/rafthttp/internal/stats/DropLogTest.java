@@ -17,7 +17,7 @@ class DropLogTest {
 
     private void outage(int messages) {
         for (int i = 0; i < messages; i++) {
-            log.sending(Lane.MESSAGE, Message.getDefaultInstance(), DropReason.UNREACHABLE);
+            log.sending(Lane.MESSAGE, 0, Message.getDefaultInstance(), DropReason.UNREACHABLE);
         }
         log.reached();
     }

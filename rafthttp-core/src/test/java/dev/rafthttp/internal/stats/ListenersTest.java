@@ -37,7 +37,7 @@ class ListenersTest {
             peer.tell(PeerListener::unreachable);
             peer.tellMessages(Direction.OUTBOUND, Lane.MSGAPP, MessageType.MsgApp, 2, 10);
             peer.tellMessages(Direction.INBOUND, Lane.MSGAPP, MessageType.MsgApp, 3, 10);
-            listeners.droppedForUnknown(PEER, MessageType.MsgApp);
+            listeners.droppedForUnknown(PEER, 0, MessageType.MsgApp);
 
             assertThat(log.all()).hasSize(1);
         }

@@ -2,9 +2,11 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -43,7 +45,7 @@ class RaftReportsTest {
     @Test
     void shouldReportASnapshotWhenReportsAboutPeersWait() {
         reports.unreachable(A);
-        reports.snapshot(B, SnapshotStatus.FAILURE);
+        reports.snapshot(new Envelope(B, 0, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
 
         tasks.get(1).run();
 

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.peer.BatchReceiver;
+import dev.rafthttp.internal.peer.GroupWindow;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -141,9 +142,15 @@ final class BatchPost implements ContentReader.Sink {
                     HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
                     response.setHeader(
                             Protocol.ACK, ack.delivered() + " " + ack.refused() + " " + ack.linkHeartbeats());
-                    response.setStatus(
-                            result.isConsumed() ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
-                    Exchanges.complete(exchange);
+                    GroupWindow groups = ack.groups();
+                    int consumed = groups == null ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_OK;
+                    response.setStatus(result.isConsumed() ? consumed : HttpServletResponse.SC_ACCEPTED);
+                    if (groups == null) {
+                        Exchanges.complete(exchange);
+                    } else {
+                        response.setContentType(Protocol.OCTETS);
+                        Exchanges.respond(exchange, groups.encode(null), () -> Exchanges.complete(exchange));
+                    }
                 });
             }
 

@@ -62,7 +62,12 @@ final class Exchanges {
      * @param then run when that has succeeded or failed
      */
     static void respond(AsyncContext exchange, String body, Runnable then) {
-        write(exchange, true, StandardCharsets.UTF_8.encode(body), then);
+        respond(exchange, StandardCharsets.UTF_8.encode(body), then);
+    }
+
+    /** The same for bytes. */
+    static void respond(AsyncContext exchange, ByteBuffer body, Runnable then) {
+        write(exchange, true, body, then);
     }
 
     /** Writes only the headers of a response; otherwise as {@link #respond}. */

@@ -145,6 +145,7 @@ final class ServletStreamRequest implements StreamRequest {
         return Extensions.pick(
                 environment.config(),
                 connection.isSecure(),
+                environment.takesGroups(),
                 token -> core.getHeaders().contains(Protocol.EXTENSIONS, token));
     }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -143,7 +144,7 @@ final class SnapshotServlet extends HttpServlet {
         try {
             peer.acceptSnapshot(message);
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            return peer.receivingSnapshot(metadata.getTerm(), metadata.getIndex());
+            return peer.receivingSnapshot(Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
         } catch (PeerUnreachableException paused) {
             throw notProcessed(paused);
         }

@@ -78,6 +78,7 @@ class DocumentsTest {
                 List.of(
                         new SnapshotProgress(
                                 true,
+                                0,
                                 2,
                                 -1,
                                 State.TRANSFERRING,
@@ -87,7 +88,16 @@ class DocumentsTest {
                                 Map.of(RetryReason.UPLOAD_LOST, 3),
                                 Optional.of("restarted")),
                         new SnapshotProgress(
-                                false, 1, 7, State.RESUMING, 0, OptionalLong.empty(), 0, Map.of(), Optional.empty())));
+                                false,
+                                0,
+                                1,
+                                7,
+                                State.RESUMING,
+                                0,
+                                OptionalLong.empty(),
+                                0,
+                                Map.of(),
+                                Optional.empty())));
 
         assertThat(line(PeerDocument.of(peer, Optional.of("bert"))))
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -37,7 +38,7 @@ final class ForwardedSnapshot {
         CountedMessage checked = CountedMessage.of(request);
         if (checked != null) {
             SnapshotMetadata metadata = checked.message().getSnapshot().getMetadata();
-            receipt = sender.receivingSnapshot(metadata.getTerm(), metadata.getIndex());
+            receipt = sender.receivingSnapshot(Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
             receipt.meter().setTotal(request.getLength());
             receipt.meter().add(bytes);
         }

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotProgress;
@@ -103,6 +104,7 @@ public final class SnapshotEvents implements TransportListener {
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         SnapshotProgress queued = new SnapshotProgress(
                 true,
+                Envelope.NO_GROUP,
                 metadata.getTerm(),
                 metadata.getIndex(),
                 SnapshotProgress.State.QUEUED,

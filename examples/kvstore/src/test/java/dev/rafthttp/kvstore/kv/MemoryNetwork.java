@@ -2,6 +2,7 @@ package dev.rafthttp.kvstore.kv;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
@@ -108,6 +109,35 @@ public final class MemoryNetwork implements TransportFactory {
         @Override
         public CompletionStage<Void> sendSnapshot(Message message, Path data) {
             return sendSnapshot(message, InputStream.nullInputStream(), -1);
+        }
+
+        @Override
+        public void send(Envelope envelope) {
+            throw oneGroup();
+        }
+
+        @Override
+        public void sendAll(List<Envelope> envelopes) {
+            throw oneGroup();
+        }
+
+        @Override
+        public CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data) {
+            throw oneGroup();
+        }
+
+        @Override
+        public CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data) {
+            throw oneGroup();
+        }
+
+        @Override
+        public CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
+            throw oneGroup();
+        }
+
+        private static UnsupportedOperationException oneGroup() {
+            return new UnsupportedOperationException("the demo has one group");
         }
 
         @Override

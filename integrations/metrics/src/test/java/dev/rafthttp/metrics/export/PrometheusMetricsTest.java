@@ -170,7 +170,7 @@ class PrometheusMetricsTest {
 
     private static SnapshotProgress snapshot(boolean outbound, State state, long bytes, long rate) {
         return new SnapshotProgress(
-                outbound, 1, 1, state, bytes, OptionalLong.of(1_000), rate, Map.of(), Optional.empty());
+                outbound, 0, 1, 1, state, bytes, OptionalLong.of(1_000), rate, Map.of(), Optional.empty());
     }
 
     @Test

@@ -1,0 +1,245 @@
+package dev.rafthttp.internal.codec;
+
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.raftpb.Message;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a stream in which {@link GroupFrames} stand between ordinary frames. Its table grows with the slots that the writer binds, up
+ * to a limit. A repeated heartbeat allocates nothing.
+ */
+public final class GroupDecoder implements FrameDecoder {
+    private static final int VARINT_BITS = 7;
+    private static final int VARINT_MASK = 0x7F;
+
+    private final AbstractFrameDecoder frames;
+    private final MemberId sender;
+    private final int maxSlots;
+    private final List<Slot> slots = new ArrayList<>();
+    private final Enveloping enveloping = new Enveloping();
+    private @Nullable FrameSink out;
+    private Expected expected = Expected.TYPE;
+
+    // The varint that is being read.
+    private long varint;
+    private int shift;
+
+    // Of the current frame.
+    private int type;
+    private int number;
+    private int repeatsLeft;
+    private int runLeft;
+
+    private enum Expected {
+        /** The first byte of any frame, or the rest of an ordinary one of no group. */
+        TYPE,
+        SLOT,
+        GROUP,
+        MESSAGE,
+        REPEAT_COUNT,
+        RUN,
+        RUN_LENGTH,
+        /** No input: the messages of a run are being given to the sink. */
+        REPEATS
+    }
+
+    private static final class Slot {
+        private final long group;
+        private final AppendState appends = new AppendState();
+        private @Nullable Envelope kept;
+
+        Slot(long group) {
+            this.group = group;
+        }
+    }
+
+    /**
+     * Begins with an empty table.
+     *
+     * @param frames reads the stream's ordinary frames, and is closed with this decoder
+     * @param sender the member that writes
+     */
+    public GroupDecoder(AbstractFrameDecoder frames, MemberId sender, int maxSlots) {
+        this.frames = frames;
+        this.sender = sender;
+        this.maxSlots = maxSlots;
+    }
+
+    @Override
+    public void decode(ByteBuffer in, FrameSink sink) {
+        out = sink;
+        frames.decode(in, enveloping, this);
+    }
+
+    /** As {@link AbstractFrameDecoder#step}. */
+    boolean step() {
+        return switch (expected) {
+            case TYPE -> type();
+            case MESSAGE -> frames.step(enveloping);
+            case REPEATS -> repeats();
+            default -> varint();
+        };
+    }
+
+    private boolean type() {
+        int next = frames.isAtFrameBoundary() ? frames.peekByte() : -1;
+        if (next < GroupFrames.BIND || next > GroupFrames.REPEAT) {
+            return frames.step(enveloping);
+        }
+        type = frames.nextByte();
+        expected = type == GroupFrames.REPEAT ? Expected.REPEAT_COUNT : Expected.SLOT;
+        return true;
+    }
+
+    private boolean varint() {
+        for (int next = frames.nextByte(); next >= 0; next = frames.nextByte()) {
+            if (shift == Long.SIZE - 1 && next > 1) {
+                throw corrupt("a varint of more than 64 bits");
+            }
+            varint |= (long) (next & VARINT_MASK) << shift;
+            shift += VARINT_BITS;
+            if (next <= VARINT_MASK) {
+                long value = varint;
+                varint = 0;
+                shift = 0;
+                take(value);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void take(long value) {
+        switch (expected) {
+            case SLOT -> slot(value);
+            case GROUP -> bind(value);
+            case REPEAT_COUNT -> {
+                repeatsLeft = within("the number of repeats", value, 1, slots.size());
+                number = 0;
+                expected = Expected.RUN;
+            }
+            case RUN -> {
+                number += within("the gap before a run", value >>> 1, 0, slots.size() - number - 1);
+                runLeft = 1;
+                expected = (value & 1) == 0 ? Expected.REPEATS : Expected.RUN_LENGTH;
+            }
+            case RUN_LENGTH -> {
+                runLeft = within("the length of a run", value, 2, Math.min(repeatsLeft, slots.size() - number));
+                expected = Expected.REPEATS;
+            }
+            default -> throw new IllegalStateException(expected + " is no varint");
+        }
+    }
+
+    private void slot(long value) {
+        if (type == GroupFrames.BIND) {
+            number = within("the slot to bind", value, 0, Math.min(slots.size(), maxSlots - 1));
+            expected = Expected.GROUP;
+        } else if (type == GroupFrames.KEEP && !(frames instanceof MessageDecoder)) {
+            throw corrupt("a heartbeat to keep on the msgapp stream");
+        } else {
+            number = within("the slot of a message", value, 0, slots.size() - 1);
+            frames.enterGroup(slots.get(number).appends);
+            expected = Expected.MESSAGE;
+        }
+    }
+
+    private void bind(long group) {
+        if (group == Envelope.NO_GROUP) {
+            throw corrupt("slot " + number + " is bound to group 0, which stands for \"no group\"");
+        }
+        if (number == slots.size()) {
+            slots.add(new Slot(group));
+        } else {
+            slots.set(number, new Slot(group));
+        }
+        expected = Expected.TYPE;
+    }
+
+    private boolean repeats() {
+        Envelope kept = slots.get(number).kept;
+        if (kept == null) {
+            throw corrupt("slot " + number + " is repeated, but has kept no heartbeat");
+        }
+        number++;
+        repeatsLeft--;
+        if (--runLeft == 0) {
+            expected = repeatsLeft == 0 ? Expected.TYPE : Expected.RUN;
+        }
+        return sink().envelope(kept, 0);
+    }
+
+    private FrameSink sink() {
+        return Objects.requireNonNull(out);
+    }
+
+    private int within(String what, long value, int min, int max) {
+        if (value < min || value > max) {
+            throw corrupt(what + " is " + Long.toUnsignedString(value) + ": expected " + min + " to " + max + ", with "
+                    + slots.size() + " slots bound");
+        }
+        return (int) value;
+    }
+
+    private CorruptFrameException corrupt(String what) {
+        return new CorruptFrameException(offset() - 1, what);
+    }
+
+    /** Puts the message of an ordinary frame into an envelope, if a group is selected. */
+    private final class Enveloping implements FrameSink {
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            if (expected == Expected.TYPE) {
+                return sink().message(message, encodedBytes);
+            }
+            Slot slot = slots.get(number);
+            Envelope envelope = new Envelope(sender, slot.group, message);
+            if (type == GroupFrames.KEEP) {
+                if (encodedBytes - Long.BYTES > GroupFrames.MAX_KEPT_BYTES || !GroupFrames.mayBeKept(message)) {
+                    throw corrupt("a " + message.getType() + " of " + (encodedBytes - Long.BYTES)
+                            + " bytes is to be kept: expected a plain" + " heartbeat or response of at most "
+                            + GroupFrames.MAX_KEPT_BYTES);
+                }
+                slot.kept = envelope;
+            }
+            frames.enterGroup(null);
+            expected = Expected.TYPE;
+            return sink().envelope(envelope, encodedBytes);
+        }
+
+        @Override
+        public void linkHeartbeat() {
+            if (expected != Expected.TYPE) {
+                throw corrupt("a link heartbeat in a group");
+            }
+            sink().linkHeartbeat();
+        }
+    }
+
+    @Override
+    public int dueBytes(int arriving) {
+        return frames.dueBytes(arriving);
+    }
+
+    @Override
+    public boolean isAtFrameBoundary() {
+        return expected == Expected.TYPE && frames.isAtFrameBoundary();
+    }
+
+    @Override
+    public long offset() {
+        return frames.offset();
+    }
+
+    @Override
+    public void close() {
+        frames.close();
+    }
+}

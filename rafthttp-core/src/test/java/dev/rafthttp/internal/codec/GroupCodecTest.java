@@ -1,0 +1,203 @@
+package dev.rafthttp.internal.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class GroupCodecTest {
+    private static final MemberId SENDER = new MemberId(1);
+    private static final FrameLimits LIMITS = new FrameLimits(1 << 20);
+    private static final int GROUPS = 10_000;
+
+    private final FrameBuffer buffer = new FrameBuffer();
+
+    /** Counts the messages, and keeps them by group if it is asked to. */
+    private static class Sink implements FrameDecoder.FrameSink {
+        private int count;
+
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            return envelope(new Envelope(SENDER, Envelope.NO_GROUP, message), encodedBytes);
+        }
+
+        @Override
+        public boolean envelope(Envelope envelope, int encodedBytes) {
+            count++;
+            return true;
+        }
+
+        @Override
+        public void linkHeartbeat() {}
+    }
+
+    private static FrameEncoder encoder(boolean isMsgApp) {
+        return isMsgApp ? new MsgAppV2Encoder(1, 2, LIMITS) : new MessageEncoder();
+    }
+
+    private static GroupDecoder decoder(boolean isMsgApp, int slots) {
+        MemoryBudget budget = MemoryBudget.unlimited();
+        return new GroupDecoder(
+                isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS, budget) : new MessageDecoder(LIMITS, budget),
+                SENDER,
+                slots);
+    }
+
+    private static Message heartbeat(long from, long commit) {
+        return Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setFrom(from)
+                .setTo(2 * from)
+                .setTerm(1)
+                .setCommit(commit)
+                .build();
+    }
+
+    private static Message app(long from, long index) {
+        return Message.newBuilder()
+                .setType(MessageType.MsgApp)
+                .setFrom(from)
+                .setTo(2 * from)
+                .setTerm(1)
+                .setLogTerm(1)
+                .setIndex(index)
+                .addEntries(
+                        Entry.newBuilder().setTerm(1).setIndex(index + 1).setData(ByteString.copyFrom(new byte[128])))
+                .setCommit(index)
+                .build();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 64", "true, 3", "false, 64", "false, 3"})
+    void shouldRestoreEveryGroupsMessagesWhereverTheInputIsCutAndTheSinkPauses(boolean isMsgApp, int slots) {
+        Random random = new Random(slots);
+        FrameEncoder ordinary = encoder(isMsgApp);
+        GroupEncoder groups = new GroupEncoder(ordinary, slots);
+        Map<Long, List<Message>> sent = new HashMap<>();
+        for (int i = 0; i < 3000; i++) {
+            long group = -random.nextInt(20);
+            List<Message> before = sent.computeIfAbsent(group, any -> new ArrayList<>());
+            // A replica ID of 0 makes a heartbeat look like a link heartbeat.
+            long from = group == 0 ? 1 : before.size() / 40;
+            Message message = isMsgApp || random.nextInt(20) == 0
+                    ? app(from, before.size() + before.size() / 25)
+                    : heartbeat(from, before.size() / 9);
+            before.add(message);
+            if (group == 0) {
+                ordinary.encode(message, buffer);
+                ordinary.encodeLinkHeartbeat(buffer);
+            } else {
+                groups.encode(group, message, buffer);
+            }
+        }
+        groups.flush(buffer);
+
+        Map<Long, List<Message>> received = new HashMap<>();
+        AtomicBoolean isPaused = new AtomicBoolean();
+        Sink sink = new Sink() {
+            @Override
+            public boolean envelope(Envelope envelope, int encodedBytes) {
+                received.computeIfAbsent(envelope.group(), any -> new ArrayList<>())
+                        .add(envelope.message());
+                isPaused.set(random.nextInt(4) == 0);
+                return !isPaused.get();
+            }
+        };
+        GroupDecoder decoder = decoder(isMsgApp, slots);
+        for (ByteBuffer wire = Wire.drain(buffer).asReadOnlyByteBuffer(); wire.hasRemaining(); ) {
+            ByteBuffer piece = wire.slice(wire.position(), Math.min(wire.remaining(), 1 + random.nextInt(40)));
+            wire.position(wire.position() + piece.remaining());
+            do {
+                decoder.decode(piece, sink);
+            } while (isPaused.getAndSet(false));
+        }
+
+        assertThat(received).isEqualTo(sent);
+        assertThat(decoder.isAtFrameBoundary()).isTrue();
+    }
+
+    @Test
+    void shouldTakeAFewBytesAndAllocateNothingWhenARoundOfHeartbeatsIsRepeated() {
+        GroupEncoder groups = new GroupEncoder(encoder(false), GROUPS);
+        GroupDecoder decoder = decoder(false, GROUPS);
+        Sink sink = new Sink();
+        Message[] heartbeats = new Message[GROUPS];
+        Runnable round = () -> {
+            for (int i = 0; i < GROUPS; i++) {
+                int scattered = i * 7919 % GROUPS;
+                groups.encode(scattered + 1L, heartbeats[scattered], buffer);
+            }
+            groups.flush(buffer);
+        };
+        for (int i = 0; i < 2; i++) {
+            Arrays.setAll(heartbeats, group -> heartbeat(5, group));
+            round.run();
+            decoder.decode(Wire.drain(buffer).asReadOnlyByteBuffer(), sink);
+        }
+
+        long allocated = Allocation.of(round);
+        ByteBuffer wire = Wire.drain(buffer).asReadOnlyByteBuffer();
+        assertThat(wire.remaining()).isEqualTo(6);
+        allocated += Allocation.of(() -> decoder.decode(wire, sink));
+
+        assertThat(sink.count).isEqualTo(3 * GROUPS);
+        assertThat(allocated).isLessThan(GROUPS);
+    }
+
+    @Test
+    void shouldAddThreeBytesToACompactFrameWhenGroupsAreInterleaved() {
+        FrameEncoder alone = encoder(true);
+        GroupEncoder groups = new GroupEncoder(encoder(true), 1000);
+        long[] bytes = new long[2];
+        for (long index = 0; index < 2; index++) {
+            alone.encode(app(1, index), buffer);
+            bytes[0] = Wire.drain(buffer).size();
+            for (long group = 1; group <= 1000; group++) {
+                groups.encode(group, app(group, index), buffer);
+                bytes[1] = Wire.drain(buffer).size();
+            }
+        }
+
+        assertThat(bytes[1] - bytes[0]).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, 1001, the slot to bind is 1: expected 0 to 0",
+        "false, 1000011001021002, the slot to bind is 2: expected 0 to 1",
+        "false, 100000, bound to group 0",
+        "false, 1000ffffffffffffffffff02, more than 64 bits",
+        "false, 1100, the slot of a message is 0",
+        "false, 100007120000000000000000020803, a MsgApp of 2 bytes is to be kept",
+        "false, 100007130100, has kept no heartbeat",
+        "false, 1000071302, the number of repeats is 2",
+        "false, 100007130102, the gap before a run is 1",
+        "false, 10000710010813020103, the length of a run is 3",
+        "true, 1000071200, on the msgapp stream",
+        "true, 100007110000, a link heartbeat in a group"
+    })
+    void shouldNameTheErrorWhenAFrameIsInvalid(boolean isMsgApp, String hex, String error) {
+        assertThatThrownBy(() -> decoder(isMsgApp, 2)
+                        .decode(ByteBuffer.wrap(HexFormat.of().parseHex(hex)), new Sink()))
+                .isInstanceOf(CorruptFrameException.class)
+                .hasMessageContaining(error);
+    }
+}

@@ -1,0 +1,321 @@
+package dev.rafthttp.resilience;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
+import dev.rafthttp.HeapLimits;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Many groups between two transports. */
+class GroupsIT {
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final MemberId A = new MemberId(0xa);
+    private static final MemberId B = new MemberId(0xb);
+    private static final ByteString MIB = ByteString.copyFrom(new byte[1 << 20]);
+
+    private final Node a = new Node();
+    private final Node b = new Node();
+    private final List<AutoCloseable> open = new ArrayList<>();
+    private JettyRaftTransport sender;
+    private JettyRaftTransport receiver;
+    private HttpProxy proxy;
+
+    @TempDir
+    private Path folder;
+
+    private static final class Node implements GroupCallback {
+        private final Map<Long, Queue<Message>> received = new ConcurrentHashMap<>();
+        private final Map<Long, CompletableFuture<Void>> stalled = new ConcurrentHashMap<>();
+        private final Set<String> drops = ConcurrentHashMap.newKeySet();
+        private final Queue<String> snapshots = new ConcurrentLinkedQueue<>();
+        private final AtomicInteger unreachable = new AtomicInteger();
+
+        @Override
+        public CompletionStage<Void> process(Envelope envelope) {
+            of(envelope.group()).add(envelope.message());
+            CompletableFuture<Void> stall = stalled.get(envelope.group());
+            return stall == null ? TAKEN : stall;
+        }
+
+        Queue<Message> of(long group) {
+            return received.computeIfAbsent(group, any -> new ConcurrentLinkedQueue<>());
+        }
+
+        @Override
+        public void reportDropped(MemberId peer, long group, DropReason reason) {
+            drops.add(group + " " + reason.label());
+        }
+
+        @Override
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+            snapshots.add(snapshot.group() + " " + status);
+        }
+
+        @Override
+        public void reportUnreachable(MemberId id) {
+            unreachable.incrementAndGet();
+        }
+    }
+
+    private JettyRaftTransport start(
+            MemberId id, RaftCallback callback, UnaryOperator<JettyRaftTransport.Builder> options) {
+        JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1))
+                        .listen("127.0.0.1", 0)
+                        .limits(HeapLimits.of(256 << 20))
+                        .snapshots(new FileSnapshotStore(folder.resolve(id.toString())))
+                        .dialTimeout(LIMIT)
+                        .streamTimeout(LIMIT)
+                        .unreachableTimeout(LIMIT))
+                .build(callback);
+        open.add(transport);
+        transport.start();
+        return transport;
+    }
+
+    private void connect(
+            RaftCallback callback, HttpProxy.Chunked chunked, UnaryOperator<JettyRaftTransport.Builder> options)
+            throws IOException {
+        sender = start(A, a, options);
+        receiver = start(B, callback, options);
+        proxy = new HttpProxy(receiver.urls().get(0), chunked);
+        open.add(proxy);
+        receiver.addPeer(A, sender.urls());
+        sender.addPeer(B, List.of(proxy.url()));
+        await().atMost(LIMIT)
+                .until(() -> lane(Lane.MSGAPP).attached() && lane(Lane.MESSAGE).attached());
+    }
+
+    private void connect() throws IOException {
+        connect(b, HttpProxy.Chunked.PASSED, UnaryOperator.identity());
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : open) {
+            each.close();
+        }
+    }
+
+    private LaneStatus lane(Lane lane) {
+        return Objects.requireNonNull(sender.status().peers().get(0).lanes().get(lane));
+    }
+
+    /** Between replicas whose IDs are no member's. */
+    private static Message.Builder message(MessageType type) {
+        return Message.newBuilder().setType(type).setFrom(101).setTo(102).setTerm(1);
+    }
+
+    private static Message app(long index, ByteString data) {
+        return message(MessageType.MsgApp)
+                .setLogTerm(1)
+                .setIndex(index)
+                .setCommit(index)
+                .addEntries(Entry.newBuilder().setTerm(1).setIndex(index + 1).setData(data))
+                .build();
+    }
+
+    private static Envelope snapshot(long group) {
+        return new Envelope(
+                B,
+                group,
+                message(MessageType.MsgSnap)
+                        .setSnapshot(Snapshot.newBuilder()
+                                .setMetadata(
+                                        SnapshotMetadata.newBuilder().setTerm(1).setIndex(5)))
+                        .build());
+    }
+
+    private void sendRound(long first, long last, Message message) {
+        sender.sendAll(LongStream.rangeClosed(first, last)
+                .mapToObj(group -> new Envelope(B, group, message))
+                .toList());
+    }
+
+    private void awaitInEach(long first, long last, int messages) {
+        await().atMost(LIMIT)
+                .pollDelay(Duration.ZERO)
+                .until(() -> LongStream.rangeClosed(first, last)
+                        .allMatch(group -> b.of(group).size() == messages));
+    }
+
+    @Test
+    void shouldDeliverEveryHeartbeatOfTenThousandGroups() throws IOException {
+        connect(b, HttpProxy.Chunked.PASSED, options -> options.heartbeatCoalescing(Duration.ofMillis(5)));
+        Message heartbeat = message(MessageType.MsgHeartbeat).build();
+
+        for (int round = 0; round < 5; round++) {
+            sendRound(1, 10_000, heartbeat);
+        }
+
+        awaitInEach(1, 10_000, 5);
+        assertThat(b.of(10_000)).containsOnly(heartbeat);
+        await().atMost(LIMIT).until(() -> lane(Lane.MESSAGE).delivered() == 50_000);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = HttpProxy.Chunked.class,
+            names = {"PASSED", "REFUSED"})
+    void shouldLoseNothingOfOtherGroupsWhenOneFloodsAndOneTakesNothing(HttpProxy.Chunked chunked) throws IOException {
+        CompletableFuture<Void> stall = new CompletableFuture<>();
+        b.stalled.put(2L, stall);
+        connect(b, chunked, options -> options.receiveBytes(64 << 20));
+        int reports = a.unreachable.get();
+
+        for (int round = 0; round < 4; round++) {
+            for (int i = 0; i < 8; i++) {
+                sendRound(1, 2, app(8L * round + i, MIB));
+            }
+            sendRound(3, 1000, app(round, ByteString.EMPTY));
+            sendRound(3, 1000, message(MessageType.MsgHeartbeat).build());
+            awaitInEach(3, 1000, 2 * (round + 1));
+        }
+
+        assertThat(b.of(2)).hasSize(1);
+        await().until(() -> a.drops.contains("2 queue_full"));
+        assertThat(a.drops).isSubsetOf("1 queue_full", "2 queue_full");
+        assertThat(a.unreachable).hasValue(reports);
+
+        stall.complete(null);
+        long accepted = 2 * 32 - lane(Lane.MSGAPP).dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);
+        await().atMost(LIMIT).until(() -> b.of(1).size() + b.of(2).size() == accepted);
+        assertThat(b.of(2).stream().map(Message::getIndex).toList()).isSorted().doesNotHaveDuplicates();
+        await().atMost(LIMIT)
+                .until(() -> lane(Lane.MSGAPP).delivered() == lane(Lane.MSGAPP).sent());
+    }
+
+    @Test
+    void shouldApplyBackpressureToTheStreamWhenTheBacklogsOfAllGroupsFillTheirMemory() throws IOException {
+        CompletableFuture<Void> stall = new CompletableFuture<>();
+        LongStream.rangeClosed(1, 200).forEach(group -> b.stalled.put(group, stall));
+        connect(b, HttpProxy.Chunked.PASSED, options -> options.receiveBytes(8 << 20));
+
+        sendRound(1, 200, app(0, MIB.substring(0, 30_000)));
+
+        await().atMost(LIMIT).until(() -> b.received.size() >= 60);
+        await().during(Duration.ofMillis(200)).until(() -> b.received.size() < 80);
+        stall.complete(null);
+        awaitInEach(1, 200, 1);
+    }
+
+    @Test
+    void shouldGiveEachGroupItsOwnDataWhenSnapshotsHaveTheSameTermAndIndex() throws IOException {
+        connect();
+
+        // More than the limits of one group, for snapshots that wait and for small ones.
+        List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
+                .mapToObj(group -> sender.sendSnapshot(
+                                snapshot(group), new ByteArrayInputStream(new byte[] {(byte) group}), 1)
+                        .toCompletableFuture())
+                .toList();
+
+        assertThat(CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new)))
+                .succeedsWithin(LIMIT);
+        FileSnapshotStore store = new FileSnapshotStore(folder.resolve(B.toString()));
+        for (long group = 1; group <= 70; group++) {
+            assertThat(store.ofGroup(group).path(1, 5)).hasBinaryContent(new byte[] {(byte) group});
+            assertThat(b.of(group)).containsExactly(snapshot(group).message());
+        }
+        assertThat(store.list()).isEmpty();
+        assertThat(store.listAllGroups()).hasSize(70);
+        await().untilAsserted(() ->
+                assertThat(a.snapshots).hasSize(70).doesNotHaveDuplicates().allMatch(each -> each.endsWith("FINISH")));
+    }
+
+    @Test
+    void shouldReportASnapshotWithoutDataOnceWhenThePeerHasReadIt() throws IOException {
+        connect();
+
+        sender.send(snapshot(7));
+
+        awaitInEach(7, 7, 1);
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(a.snapshots).containsExactly("7 FINISH"));
+    }
+
+    @Test
+    void shouldDropAndSayWhyWhenThePeerTakesNoGroups() throws IOException {
+        Queue<Message> plain = new ConcurrentLinkedQueue<>();
+        connect(
+                message -> {
+                    plain.add(message);
+                    return RaftCallback.TAKEN;
+                },
+                HttpProxy.Chunked.PASSED,
+                UnaryOperator.identity());
+        Message ofNoGroup = message(MessageType.MsgHeartbeat)
+                .setFrom(A.value())
+                .setTo(B.value())
+                .build();
+
+        sendRound(0, 1, ofNoGroup);
+        sender.send(new Envelope(new MemberId(0xc), 2, ofNoGroup));
+        CompletionStage<Void> upload = sender.sendSnapshot(snapshot(3), InputStream.nullInputStream(), 0);
+
+        assertThat(upload)
+                .failsWithin(LIMIT)
+                .withThrowableThat()
+                .withMessageContaining("of group 3, and this member takes no groups");
+        await().atMost(LIMIT).untilAsserted(() -> {
+            assertThat(plain).containsExactly(ofNoGroup);
+            assertThat(a.drops).containsOnly("1 groups_unsupported", "2 unknown_peer");
+            assertThat(a.snapshots).containsExactly("3 FAILURE");
+        });
+    }
+
+    @Test
+    void shouldReportThePeerAndNoGroupWhenItIsUnreachable() throws IOException {
+        connect();
+        receiver.close();
+        proxy.close();
+        await().atMost(LIMIT).until(() -> !lane(Lane.MESSAGE).attached());
+
+        sendRound(1, 1000, message(MessageType.MsgHeartbeat).build());
+
+        await().atMost(LIMIT)
+                .until(() -> lane(Lane.MESSAGE).dropped().values().stream()
+                                .mapToLong(Long::longValue)
+                                .sum()
+                        == 1000);
+        await().until(() -> a.unreachable.get() > 0);
+        assertThat(a.drops).isEmpty();
+    }
+}
