@@ -1072,6 +1072,8 @@ components:
                 $ref: "#/components/schemas/Count"
               dropped:
                 $ref: "#/components/schemas/Count"
+              reasons:
+                $ref: "#/components/schemas/DropReasons"
     Peer:
       description: The peer's configuration.
       content:
@@ -1309,6 +1311,13 @@ components:
           $ref: "#/components/schemas/Count"
         dropped:
           $ref: "#/components/schemas/Count"
+        reasons:
+          $ref: "#/components/schemas/DropReasons"
+    DropReasons:
+      description: For each reason of a drop, what was wrong with the first such message. Absent if none was dropped.
+      type: object
+      additionalProperties:
+        type: string
     Error:
       type: object
       required: [error]

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
@@ -106,6 +107,24 @@ class PostedMessagesTest extends SidecarFixture {
     }
 
     @Test
+    void shouldSayWhatToWriteWhenAnIdIsHexadecimal() throws Exception {
+        a();
+        ask(
+                "PUT",
+                nodeA.resolve("/v1/peers/21"),
+                JSON,
+                "{\"urls\":[\"http://127.0.0.1:9\"]}".getBytes(StandardCharsets.UTF_8));
+        String message = "{\"type\":\"MsgHeartbeat\",\"from\":\"10\",\"to\":\"%s\"}";
+
+        assertThat(postJson(message.formatted("b")).body())
+                .contains("IDs are decimal in a JSON message: for member b, write 11");
+        assertThat(postJson(message.formatted("21")).body()).contains("unknown_peer", "for member 21, write 33");
+        assertThat(postJson(message.formatted("22")).body())
+                .contains("unknown_peer")
+                .doesNotContain("write");
+    }
+
+    @Test
     void shouldDropAndTellWhatMayNotBeSentAndGoOn() throws Exception {
         a();
         b(Optional.empty());
@@ -128,6 +147,10 @@ class PostedMessagesTest extends SidecarFixture {
 
         assertThat(response.get("accepted").getAsLong()).isEqualTo(1);
         assertThat(response.get("dropped").getAsLong()).isEqualTo(53);
+        assertThat(response.getAsJsonObject("reasons").asMap())
+                .containsOnlyKeys("from_mismatch", "unknown_peer", "local_type")
+                .containsValue(
+                        new JsonPrimitive("from is 5 (hexadecimal 5): expected this member, 10 (hexadecimal a)"));
         assertThat(next(in)).isEqualTo(good);
         JsonObject dropped = dropped();
         assertThat(dropped.get("from_mismatch").getAsLong()).isEqualTo(51);

@@ -7,6 +7,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Converts a message into JSON and back, by protobuf's JSON mapping: field names as in raft.proto, 64-bit numbers as
@@ -19,6 +23,9 @@ public final class MessageJson {
     private static final JsonFormat.Printer PRINTER =
             JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
     private static final JsonFormat.Parser PARSER = JsonFormat.parser();
+
+    /** An ID that cannot be decimal. */
+    private static final Pattern HEX_ID = Pattern.compile("(?i)(?!\\d+$)(?:0x)?([0-9a-f]{1,16})");
 
     private MessageJson() {}
 
@@ -62,8 +69,30 @@ public final class MessageJson {
                 return Message.parseFrom(message.build().toByteString());
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("not a raftpb.Message: " + e.getMessage(), e);
+            throw new IllegalArgumentException(
+                    "not a raftpb.Message: " + e.getMessage()
+                            + hexId(json).map(id -> "; " + decimalHint(id)).orElse(""),
+                    e);
         }
         return message.build();
+    }
+
+    private static Optional<String> hexId(JsonObject message) {
+        return Stream.of(message.get("to"), message.get("from"))
+                .filter(id -> id != null && id.isJsonPrimitive())
+                .map(id -> HEX_ID.matcher(id.getAsString()))
+                .filter(Matcher::matches)
+                .map(id -> id.group(1))
+                .findFirst();
+    }
+
+    /**
+     * Says what to write in a message in the place of an ID as it is written everywhere else.
+     *
+     * @param hex 1 to 16 hexadecimal digits
+     */
+    public static String decimalHint(String hex) {
+        return "IDs are decimal in a JSON message: for member " + hex + ", write "
+                + Long.toUnsignedString(Long.parseUnsignedLong(hex, 16));
     }
 }

@@ -2,6 +2,8 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -66,6 +68,31 @@ public final class Outgoing {
     public @Nullable DropReason check(Message message) {
         @Nullable DropReason reason = rules.checkSent(message);
         return reason == null && !peers.isPeer(message.getTo()) ? DropReason.UNKNOWN_PEER : reason;
+    }
+
+    /** What is wrong with a message that {@link #check} has refused, for the author of the node. */
+    String explain(DropReason reason, Message message) {
+        return switch (reason) {
+            case FROM_MISMATCH ->
+                "from is " + bothWays(message.getFrom()) + ": expected this member, " + bothWays(member.value());
+            case FROM_REMOVED -> "from is " + bothWays(message.getFrom()) + ", a member that has been removed";
+            case UNKNOWN_PEER ->
+                "to is " + bothWays(message.getTo()) + ": expected one of GET /v1/peers" + meantPeer(message.getTo());
+            default -> "type is " + MessageText.type(message) + ": expected one that Raft sends to other members";
+        };
+    }
+
+    private static String bothWays(long id) {
+        return Long.toUnsignedString(id) + " (hexadecimal " + Long.toHexString(id) + ")";
+    }
+
+    /** A hint if the decimal digits of an ID are the hexadecimal ones of a peer. */
+    private String meantPeer(long to) {
+        String digits = Long.toUnsignedString(to);
+        if (digits.length() > Long.BYTES * 2 || !peers.isPeer(Long.parseUnsignedLong(digits, 16))) {
+            return "";
+        }
+        return "; " + MessageJson.decimalHint(digits);
     }
 
     /**

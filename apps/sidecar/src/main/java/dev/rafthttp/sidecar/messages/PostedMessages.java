@@ -11,6 +11,8 @@ import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -36,10 +38,16 @@ public final class PostedMessages {
     private final Request request;
     private final Response response;
     private final Callback callback;
+
+    /** For each reason of a drop, what was wrong with the first such message. */
+    private final Map<String, String> reasons = new LinkedHashMap<>();
+
     private long accepted;
     private long dropped;
 
-    private record Account(Optional<String> error, long accepted, long dropped) {}
+    /** @param reasons absent if nothing was dropped */
+    private record Account(
+            Optional<String> error, long accepted, long dropped, Optional<Map<String, String>> reasons) {}
 
     public PostedMessages(Outgoing outgoing, Request request, Response response, Callback callback) {
         this.outgoing = outgoing;
@@ -66,6 +74,11 @@ public final class PostedMessages {
             accepted++;
         } else {
             dropped++;
+            reasons.computeIfAbsent(
+                    "not_queued",
+                    any -> "the queue to member " + Long.toHexString(message.getTo())
+                            + " is full, or that member cannot be"
+                            + " reached; its lanes in GET /v1/status count which");
         }
     }
 
@@ -92,6 +105,7 @@ public final class PostedMessages {
     /** Counts a message that may not be sent. */
     void drop(DropReason reason, Message message) {
         dropped++;
+        reasons.computeIfAbsent(reason.label(), any -> outgoing.explain(reason, message));
         outgoing.unsent().add(reason, message, request.getComponents().getScheduler());
     }
 
@@ -116,7 +130,7 @@ public final class PostedMessages {
     }
 
     private JsonObject withCounts(String error) {
-        return Documents.object(new Account(Optional.of(error), accepted, dropped));
+        return account(Optional.of(error));
     }
 
     /**
@@ -150,6 +164,11 @@ public final class PostedMessages {
     }
 
     private JsonObject counts() {
-        return Documents.object(new Account(Optional.empty(), accepted, dropped));
+        return account(Optional.empty());
+    }
+
+    private JsonObject account(Optional<String> error) {
+        return Documents.object(
+                new Account(error, accepted, dropped, Optional.of(reasons).filter(any -> dropped > 0)));
     }
 }
