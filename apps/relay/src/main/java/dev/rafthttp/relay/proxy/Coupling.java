@@ -360,7 +360,9 @@ final class Coupling {
         if (hasSource() || state == State.OPENING) {
             LOG.debug("the source of {} is closed: {}", link, cause.getMessage());
             ends(cause);
-            closeSink(cause);
+            // The sink's own messages name only the reader, which is not the one that has failed.
+            closeSink(new PeerUnreachableException(
+                    "its source, the stream from member " + link.from() + ", has ended: " + cause.getMessage(), cause));
         }
         state = State.IDLE;
         dialIfWanted();
