@@ -2000,7 +2000,7 @@ components:
     RaftElection:
       description: All campaigns of a group until it has a leader again.
       type: object
-      required: [group, started, transfer, term, campaigns, rounds, before]
+      required: [group, started, outcome, transfer, term, campaigns, rounds, before]
       additionalProperties: false
       properties:
         group:
@@ -2011,6 +2011,10 @@ components:
         ended:
           type: string
           format: date-time
+        outcome:
+          description: It has `failed` if the previous leader has kept its term.
+          type: string
+          enum: [open, won, failed]
         initiator:
           description: The first candidate. Absent if no request for a vote passed here.
           $ref: "#/components/schemas/Id"
@@ -2024,7 +2028,7 @@ components:
           type: number
           minimum: 0
         winner:
-          description: The previous leader, if the campaigns came to nothing.
+          description: The leader afterwards.
           $ref: "#/components/schemas/Id"
         term:
           $ref: "#/components/schemas/Count"

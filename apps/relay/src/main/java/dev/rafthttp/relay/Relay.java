@@ -49,11 +49,8 @@ public final class Relay implements Service {
     private static final int MAX_THREADS = 400;
 
     /** The metrics whose history the dashboard shows. */
-    private static final Set<String> SHOWN = Set.of(
-            "rafthttp_relay_sent_messages",
-            "rafthttp_relay_dropped_messages",
-            "rafthttp_queued_messages",
-            "rafthttp_round_trip_seconds");
+    private static final Set<String> SHOWN =
+            Set.of("rafthttp_relay_sent_messages", "rafthttp_queued_messages", "rafthttp_round_trip_seconds");
 
     private final RelayOptions options;
     private final Folders folders;

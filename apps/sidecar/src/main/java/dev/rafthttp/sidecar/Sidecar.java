@@ -61,7 +61,6 @@ public final class Sidecar implements Service {
     private static final Set<String> SHOWN = Set.of(
             "rafthttp_sent_messages",
             "rafthttp_received_messages",
-            "rafthttp_dropped_messages",
             "rafthttp_queued_messages",
             "rafthttp_round_trip_seconds");
 

@@ -25,17 +25,19 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The dashboard of a relay between three members, in a real browser. Screenshots are saved in target/screenshots. */
+/** The dashboard of a relay between three or four members, in a real browser. Screenshots are saved in target/screenshots. */
 @Tag("browser")
 class RelayDashboardIT {
 
-    private final Map<MemberId, URI> frontends =
-            new TreeMap<>(Map.of(Relays.A, Relays.freeUrl(), Relays.B, Relays.freeUrl(), Relays.C, Relays.freeUrl()));
+    private static final MemberId D = MemberId.parse("d");
+
+    private final Map<MemberId, URI> frontends = new TreeMap<>();
     private final Map<MemberId, ListeningTransport> members = new TreeMap<>();
     private RelayOptions options;
     private Relay relay;
@@ -43,9 +45,13 @@ class RelayDashboardIT {
     private Page page;
 
     @BeforeEach
-    void start() throws IOException {
+    void openBrowser() {
         browser = new Chromium();
         page = browser.page();
+    }
+
+    private void start(MemberId... ids) throws IOException {
+        List.of(ids).forEach(id -> frontends.put(id, Relays.freeUrl()));
         frontends.keySet().forEach(id -> members.put(id, member(id)));
         options = Relays.options(frontends.entrySet().stream()
                 .map(frontend -> Relays.member(
@@ -109,6 +115,7 @@ class RelayDashboardIT {
 
     @Test
     void shouldShowEveryPairOfMembersAndWhichOneStops() throws Exception {
+        start(Relays.A, Relays.B, Relays.C);
         open(1280, ColorScheme.LIGHT);
         assertThat(visible("#headline")).containsText("All 3 members are connected");
         assertThat(page.locator("#links tbody tr:visible")).containsText(new String[] {
@@ -133,16 +140,113 @@ class RelayDashboardIT {
         // A leader sends heartbeats all the time, and its streams break first.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             members.get(Relays.A).send(heartbeatToC());
-            assertThat(visible("#headline").innerText()).doesNotContain("All 3 members are connected");
+            assertThat(visible("#headline").innerText()).contains("member-c is unreachable");
         });
-        assertThat(visible("#headline")).containsText("member-c is unreachable");
-        assertThat(visible("#links tr[data-key='a-b']")).containsText("connected");
-        assertThat(visible("#links tr[data-key='a-c']")).containsText("unreachable");
+
+        assertThat(visible("#links [href='#a-b']")).hasAccessibleName(Pattern.compile("member-b: connected"));
+        assertThat(visible("#links [href='#a-c']")).hasAccessibleName(Pattern.compile("member-c: unreachable"));
         browser.screenshot("relay-400-member-stopped");
     }
 
+    private void send(MemberId from, MemberId to, MessageType type, long term, long index) {
+        members.get(from)
+                .send(Message.newBuilder()
+                        .setType(type)
+                        .setFrom(from.value())
+                        .setTo(to.value())
+                        .setTerm(term)
+                        .setIndex(index)
+                        .setCommit(index)
+                        .build());
+    }
+
+    /** Members repeat their messages, as Raft does, until a part of the dashboard shows something. */
+    private void repeatUntil(String selector, String regex, Runnable messages) {
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
+            messages.run();
+            assertThat(String.join(" ", page.locator(selector).allTextContents()))
+                    .containsPattern(regex);
+        });
+    }
+
     @Test
-    void shouldShowAnotherPairWhenItIsChosenByKeyboard() {
+    void shouldShowLeaderLagAndElectionWhenMessagesPass() throws Exception {
+        start(Relays.A, Relays.B, Relays.C);
+        open(1280, ColorScheme.LIGHT);
+        assertThat(visible("#headline")).hasText("All 3 members are connected");
+        assertThat(page.locator("#raft")).isHidden();
+
+        repeatUntil(
+                "#elections",
+                "(?s)member-a started it.*Vote for member-a in term 7: yes from member-b; no response from member-c",
+                () -> {
+                    send(Relays.A, Relays.B, MessageType.MsgVote, 7, 0);
+                    send(Relays.A, Relays.C, MessageType.MsgVote, 7, 0);
+                    send(Relays.B, Relays.A, MessageType.MsgVoteResp, 7, 0);
+                });
+        Runnable lagging = () -> {
+            send(Relays.A, Relays.B, MessageType.MsgApp, 7, 1_500);
+            send(Relays.A, Relays.C, MessageType.MsgApp, 7, 1_500);
+            send(Relays.B, Relays.A, MessageType.MsgAppResp, 7, 1_500);
+            send(Relays.C, Relays.A, MessageType.MsgAppResp, 7, 300);
+        };
+        repeatUntil("#headline", "^member-c is 1,200 entries and .* behind$", lagging);
+        repeatUntil("#raft", "(?s)Leadermember-a.*Term7.*Commit index1,500.*Quorum3 of 3tolerates 1 failure", lagging);
+        repeatUntil("#drawing .leader", "^member-a · leader$", lagging);
+        repeatUntil("#followers [data-key=c]", "behind3001,200", lagging);
+        assertThat(visible("#elections")).containsText("member-a won term 7");
+        browser.screenshot("relay-1280-lag");
+
+        repeatUntil("#headline", "^member-a leads, and all 3 members are connected$", () -> {
+            lagging.run();
+            send(Relays.C, Relays.A, MessageType.MsgAppResp, 7, 1_500);
+        });
+    }
+
+    private static long sumOfDropped(String text) {
+        return Pattern.compile("([0-9,]+) dropped")
+                .matcher(text)
+                .results()
+                .mapToLong(found -> Long.parseLong(found.group(1).replace(",", "")))
+                .sum();
+    }
+
+    @Test
+    void shouldTellEachOutageOnceAndAgreeOnDropsWhenTwoOfFourMembersStop() throws Exception {
+        start(Relays.A, Relays.B, Relays.C, D);
+        open(400, ColorScheme.DARK);
+        assertThat(visible("#headline")).hasText("All 4 members are connected");
+        assertThat(page.locator("#links tbody tr")).hasCount(4);
+        assertThat(page.locator("#links a")).hasCount(12);
+
+        members.get(Relays.C).close();
+        members.get(D).close();
+        Runnable campaign =
+                () -> List.of(Relays.B, Relays.C, D).forEach(to -> send(Relays.A, to, MessageType.MsgVote, 9, 0));
+        repeatUntil("#headline", "^No leader for .*s: member-c and member-d are unreachable$", campaign);
+        repeatUntil("#numbers", "[1-9][0-9,]* dropped", campaign);
+
+        for (String lost : List.of("member-c", "member-d")) {
+            assertThat(page.locator(
+                            "#events li",
+                            new Page.LocatorOptions().setHasText(lost + " has been unreachable from member-a")))
+                    .hasCount(1);
+        }
+        visible("#links [href='#a-c']").click();
+        assertThat(visible("#link-facts")).containsText("dropped: ");
+        // One reading, so that all counts are of the same status.
+        List<String> parts =
+                page.locator("#numbers, #links, #link-facts, #lanes").allInnerTexts();
+        assertThat(sumOfDropped(parts.get(1))).isEqualTo(sumOfDropped(parts.get(0)));
+        assertThat(parts.get(3)).contains(parts.get(2).replaceFirst(".*dropped: ([a-z_]+) .*", "$1"));
+        assertThat(visible("#main")).not().containsText("Exception");
+        assertThat(browser.contentWidth()).isLessThanOrEqualTo(400);
+        browser.screenshot("relay-400-no-leader");
+    }
+
+    @Test
+    void shouldShowAnotherPairWhenItIsChosenByKeyboard() throws Exception {
+        start(Relays.A, Relays.B, Relays.C);
         open(1280, ColorScheme.LIGHT);
         assertThat(visible("#headline")).containsText("All 3 members are connected");
         assertThat(visible("#link-title")).hasText("member-a → member-b");

@@ -122,22 +122,21 @@ class SidecarDashboardIT extends SidecarFixture {
         open(1280, ColorScheme.LIGHT);
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
         assertThat(visible("#links tbody")).containsText(Pattern.compile("bert.*connected"));
-        assertThat(visible("#drawing")).hasAccessibleName("anna and bert: msgapp attached, message attached");
+        assertThat(visible("#drawing")).hasAccessibleName("anna to bert: connected");
 
         b.close();
 
         assertThat(visible(HEADLINE)).containsText("bert is unreachable");
         assertThat(visible("#links tbody")).containsText("unreachable");
-        assertThat(visible("#drawing")).containsText("msgapp detached");
-        assertThat(visible("#events")).containsText("bert is no longer active");
+        assertThat(page.locator("#drawing .edge[data-state=bad]")).hasCount(2);
+        assertThat(visible("#events")).containsText("bert has been unreachable from anna");
         browser.screenshot("sidecar-1280-peer-stopped");
 
         b(Optional.empty());
 
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
-        // Not always the newest event: the end of an outage may come before the last report of what it has cost.
-        assertThat(page.locator("#events li:visible").filter(new Locator.FilterOptions().setHasText("bert is active")))
-                .hasCount(2);
+        assertThat(visible("#events")).containsText("bert is back. It was unreachable from anna");
+        assertThat(visible("#events")).not().containsText("has been unreachable");
     }
 
     private void limitSnapshots(int bytesPerSecond) throws Exception {
@@ -234,8 +233,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
 
         assertThat(page.getByRole(AriaRole.STATUS).first()).hasText("The peer is connected");
-        assertThat(named(AriaRole.IMG, "anna and bert: msgapp attached, message attached"))
-                .hasCount(1);
+        assertThat(named(AriaRole.IMG, "anna to bert: connected")).hasCount(1);
         assertThat(named(AriaRole.TABLE, "Links")).hasCount(1);
         assertThat(named(AriaRole.COLUMNHEADER, "Peer")).hasCount(1);
         assertThat(named(AriaRole.ROWHEADER, "bert")).hasCount(1);

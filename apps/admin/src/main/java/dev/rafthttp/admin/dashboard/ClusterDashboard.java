@@ -36,8 +36,7 @@ import org.eclipse.jetty.util.Callback;
  * members. Any thread.
  */
 public final class ClusterDashboard implements AutoCloseable {
-    private static final Set<String> SHOWN =
-            Set.of("rafthttp_sent_messages", "rafthttp_dropped_messages", "rafthttp_queued_messages");
+    private static final Set<String> SHOWN = Set.of("rafthttp_sent_messages", "rafthttp_queued_messages");
 
     private final URI url;
     private final ClusterId cluster;

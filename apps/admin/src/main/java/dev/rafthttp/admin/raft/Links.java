@@ -121,8 +121,11 @@ final class Links {
         inbound.forEach((member, to) -> {
             boolean isTotal = unreachable.contains(member);
             List<Link> down = to.stream()
-                    .filter(link -> !link.isActive && (isTotal || !unreachable.contains(link.from)))
+                    .filter(link -> !link.isUp && !unreachable.contains(link.from))
                     .toList();
+            if (down.isEmpty() && isTotal) {
+                down = to;
+            }
             if (!down.isEmpty()) {
                 losses.put(member, loss(down, isTotal));
             }
@@ -133,7 +136,7 @@ final class Links {
 
     private boolean isReachable(MemberId member, List<Link> to, long now) {
         Long heard = heardAt.get(member);
-        return to.stream().anyMatch(link -> link.isActive)
+        return to.stream().anyMatch(link -> link.isUp)
                 || (heard != null && now - heard < HEARD_FOR)
                 || (self.equals(Optional.of(member)) && to.stream().noneMatch(link -> link.hasFailedDial));
     }
@@ -143,7 +146,7 @@ final class Links {
                 down.stream().filter(link -> link.hasFailedDial).findFirst().orElse(down.get(0));
         return new Outages.Loss(
                 down.stream().map(link -> link.from).toList(),
-                isTotal && down.stream().anyMatch(link -> link.wasActive),
+                isTotal && down.stream().anyMatch(link -> link.hasBeenUp),
                 telling.failure);
     }
 
@@ -153,7 +156,9 @@ final class Links {
         private final MemberId from;
         private final MemberId to;
         private boolean isActive;
-        private boolean wasActive;
+        private int inbound;
+        private boolean isUp;
+        private boolean hasBeenUp;
         private boolean hasFailedDial;
         private @Nullable String failure;
 
@@ -186,23 +191,32 @@ final class Links {
             synchronized (Links.this) {
                 isActive = active;
                 if (active) {
-                    wasActive = true;
-                    failure = null;
-                    links.stream().filter(link -> link.to.equals(to)).forEach(link -> link.hasFailedDial = false);
-                    hasFailedDial = false;
-                } else {
-                    heardAt.remove(to);
+                    reached();
                 }
-                changed(from, to, active ? "up" : "down");
-                evaluate();
+                update();
+            }
+        }
+
+        @Override
+        public void streamOpened(StreamType type, Direction direction) {
+            synchronized (Links.this) {
+                if (direction == Direction.INBOUND) {
+                    inbound++;
+                    reached();
+                    update();
+                }
             }
         }
 
         @Override
         public void streamClosed(StreamType type, Direction direction, Throwable cause) {
             synchronized (Links.this) {
-                if (!isActive && !hasFailedDial && !(cause instanceof Reopening)) {
+                if (!hasFailedDial && !(cause instanceof Reopening)) {
                     failure = cause.getMessage();
+                }
+                if (direction == Direction.INBOUND) {
+                    inbound = Math.max(0, inbound - 1);
+                    update();
                 }
             }
         }
@@ -211,11 +225,33 @@ final class Links {
         public void dialFailed(StreamType type, RaftTransportException cause) {
             synchronized (Links.this) {
                 failure = cause.getMessage();
-                if (!isActive && !hasFailedDial) {
+                if (!hasFailedDial) {
                     hasFailedDial = true;
-                    evaluate();
+                    update();
                 }
             }
+        }
+
+        private void reached() {
+            failure = null;
+            hasFailedDial = false;
+        }
+
+        /** In etcd's dialect, a stream to a dead peer stays attached until a write fails. The streams from it end at once. */
+        private void update() {
+            boolean wasUp = isUp;
+            isUp = isActive && (inbound > 0 || !hasFailedDial);
+            if (isUp != wasUp) {
+                hasBeenUp = true;
+                heardAt.remove(to);
+                changed(from, to, isUp ? "up" : "down");
+            }
+            if (isUp && !wasUp) {
+                links.stream()
+                        .filter(link -> link.to.equals(to) && !link.isActive)
+                        .forEach(link -> link.hasFailedDial = false);
+            }
+            evaluate();
         }
     }
 }

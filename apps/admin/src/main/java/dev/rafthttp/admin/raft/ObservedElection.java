@@ -31,6 +31,7 @@ final class ObservedElection {
     private long term;
     private @Nullable MemberId winner;
     private @Nullable Instant ended;
+    private String outcome = "open";
 
     private enum Vote {
         UNANSWERED,
@@ -96,7 +97,8 @@ final class ObservedElection {
         return null;
     }
 
-    synchronized void end(MemberId leader, long leaderTerm) {
+    synchronized void end(MemberId leader, long leaderTerm, boolean isNewTerm) {
+        outcome = isNewTerm ? "won" : "failed";
         winner = leader;
         term = leaderTerm;
         ended = Instant.now();
@@ -107,6 +109,7 @@ final class ObservedElection {
                 Long.toUnsignedString(group),
                 started,
                 Optional.ofNullable(ended),
+                outcome,
                 Optional.ofNullable(initiator),
                 transfer,
                 previousLeader,

@@ -124,7 +124,7 @@ final class ObservedGroup {
     }
 
     private void fromLeader(long from, long to, Message message, long now) {
-        if (message.getTerm() < leaderTerm) {
+        if (message.getTerm() < leaderTerm || from == to) {
             return;
         }
         if (message.getTerm() > leaderTerm || !isLeader(from)) {
@@ -151,11 +151,15 @@ final class ObservedGroup {
             beginElection(now);
         }
         if (isElecting && election != null) {
-            election.end(next, term);
+            election.end(next, term, true);
             timeline.won();
         }
         isElecting = false;
         electionTerm = 0;
+        if (leader != null && commit > 0) {
+            // A leader has every entry that it has called committed.
+            addFollower(leader.value()).matched(commit);
+        }
         leader = next;
         leaderTerm = term;
         followers = Arrays.stream(followers)
@@ -169,13 +173,17 @@ final class ObservedGroup {
     /** The campaigns have come to nothing. */
     private void leaderStays() {
         if (isElecting && election != null && leader != null) {
-            election.end(leader, leaderTerm);
+            election.end(leader, leaderTerm, false);
             isElecting = false;
             electionTerm = 0;
         }
     }
 
     private void beginElection(long now) {
+        if (leader == null) {
+            // Nothing is known of the time before.
+            leaderHeardAt = now;
+        }
         election = timeline.begin(id, leader, now - leaderHeardAt);
         isElecting = true;
         campaignedAt = now;
@@ -286,10 +294,12 @@ final class ObservedGroup {
         State state = state(links, now);
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {
-            // A replica to which the leader no longer sends has left the group.
-            if (links.members().contains(follower.member())
-                    && (id == 0 || leaderHeardAt - follower.addressedAt() < STALE)) {
-                shown.add(follower.status(commit, links.isReachable(follower.member()), now));
+            boolean isAddressed = leaderHeardAt - follower.addressedAt() < STALE;
+            // The replicas of other groups come and go without a change of the members.
+            boolean hasLeft =
+                    !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || state == State.QUIET));
+            if (follower.isVisible() && !hasLeft) {
+                shown.add(follower.status(commit, isAddressed && links.isReachable(follower.member()), now));
             }
         }
         shown.sort(Comparator.comparing(Follower::member));

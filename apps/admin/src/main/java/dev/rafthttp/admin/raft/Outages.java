@@ -76,7 +76,10 @@ final class Outages {
                 outage.isCertain = true;
                 open.put(member, outage);
             }
-            if (outage.from.size() < ObservedGroup.MAX_MEMBERS) {
+            if (loss.isCertain()) {
+                outage.from.clear();
+            }
+            if (loss.isCertain() || (!outage.isCertain && outage.from.size() < ObservedGroup.MAX_MEMBERS)) {
                 outage.from.addAll(loss.from());
             }
             outage.reason = loss.reason() == null ? outage.reason : loss.reason();

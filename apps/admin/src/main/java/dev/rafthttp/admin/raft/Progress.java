@@ -20,7 +20,7 @@ final class Progress {
     private final MemberId member;
     private long match = NONE;
     private long heartbeatCommit;
-    private long addressedAt;
+    private long addressedAt = NONE;
     private long unansweredSince = NONE;
 
     // When the commit index reached some of the indexes above the match index, the oldest first.
@@ -38,6 +38,11 @@ final class Progress {
 
     long addressedAt() {
         return addressedAt;
+    }
+
+    /** Whether messages of the present leader to it pass here. Otherwise nothing more is learned of it. */
+    boolean isVisible() {
+        return addressedAt != NONE;
     }
 
     /** The leader has sent it a message. */
@@ -75,6 +80,8 @@ final class Progress {
     void leaderChanged(long commit) {
         match = Math.min(match, commit);
         heartbeatCommit = 0;
+        addressedAt = NONE;
+        unansweredSince = NONE;
     }
 
     /** The group's commit index has had this value since that time. */

@@ -78,10 +78,11 @@ public record RaftStatus(
     /**
      * The way from one leader to the next.
      *
+     * @param outcome {@code open}, {@code won}, or {@code failed} if the previous leader has kept its term
      * @param initiator the first candidate; empty if no request for a vote passed here
      * @param transfer whether the leader had asked the initiator to take over
      * @param silentSeconds how long the previous leader had been silent at the start
-     * @param winner the previous leader, if the campaigns came to nothing; empty while they go on
+     * @param winner the leader afterwards; empty while the election is open
      * @param campaigns how many there were, of which {@code rounds} has the last few
      * @param before what happened on the links just before
      */
@@ -89,6 +90,7 @@ public record RaftStatus(
             String group,
             Instant started,
             Optional<Instant> ended,
+            String outcome,
             Optional<MemberId> initiator,
             boolean transfer,
             Optional<MemberId> previousLeader,

@@ -17,9 +17,11 @@ const COLOURS = {
 };
 const DASH = [5, 3];
 
-function styleOf(type) {
-  const request = type.replace(/Resp$/, "");
-  return { colour: COLOURS[request] ?? "grey", dash: type.endsWith("Resp") ? DASH : [] };
+/** For lines that are no types of messages. */
+export const PALETTE = ["blue", "orange", "violet", "teal", "green", "red", "grey"];
+
+function styleOf({ name, colour: own }) {
+  return { colour: own ?? COLOURS[name.replace(/Resp$/, "")] ?? "grey", dash: name.endsWith("Resp") ? DASH : [] };
 }
 
 function colour(name) {
@@ -40,8 +42,10 @@ export class Chart {
   #canvas = element("div", { class: "plot", "aria-hidden": "true" });
   #legend = element("ul", { class: "legend" });
   #data;
+  #hasNumbers;
 
-  constructor(title, unit) {
+  constructor(title, unit, hasNumbers = true) {
+    this.#hasNumbers = hasNumbers;
     this.#title = element("figcaption", {}, title);
     this.#title.append(element("span", {}, ` ${unit}`));
     this.element = element("figure", {}, this.#title, this.#canvas, this.#legend);
@@ -51,7 +55,7 @@ export class Chart {
    * Shows values.
    *
    * @param times when the samples were made, in seconds
-   * @param lines each with a name, its values, and its message type if it has one
+   * @param lines each with a name, its values, and a colour unless the name is a type of message
    * @param range the seconds that the chart shows
    */
   show(title, times, lines, range) {
@@ -70,10 +74,10 @@ export class Chart {
     }
     children(
       this.#legend,
-      sorted,
+      this.#hasNumbers ? sorted : drawn.filter((each) => each.name),
       (each) => each.name,
-      (each) => element("li", {}, swatch(styleOf(each.name)), element("span", {}, each.name), element("b")),
-      (row, each) => write(row.lastChild, rate(each.values.at(-1))),
+      (each) => element("li", {}, swatch(styleOf(each)), element("span", {}, each.name), element("b")),
+      (row, each) => write(row.lastChild, this.#hasNumbers ? rate(each.values.at(-1)) : ""),
     );
   }
 
@@ -108,7 +112,7 @@ export class Chart {
       series: [
         {},
         ...lines.map((each) => {
-          const style = styleOf(each.name);
+          const style = styleOf(each);
           return { stroke: colour(style.colour), width: 1.5, dash: style.dash, points: { show: false }, spanGaps: each.spans ?? false };
         }),
       ],

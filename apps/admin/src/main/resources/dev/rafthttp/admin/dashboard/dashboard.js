@@ -1,75 +1,50 @@
 // The dashboard at "/": it shows the status, and asks for it again after each event and every second.
 
 import { NoToken, document_, events, useToken } from "./api.js";
-import { Chart } from "./charts.js";
-import { children, element, mark, shape, write } from "./dom.js";
+import { Chart, PALETTE } from "./charts.js";
+import { $, children, element, mark, narrow, write } from "./dom.js";
+import { addEvent, forgetEvents, showEvents } from "./events.js";
+import { isMatrix, showLinks } from "./links.js";
 import { History, bytesOf, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
+import { showRaft } from "./raft.js";
+import { showTable, stated, text } from "./table.js";
 import { tap } from "./tap.js";
-import { ago, bytes, count, duration, hasEnded, list, progress, rate, reasons, saved, sentence, time } from "./words.js";
+import { headline } from "./verdict.js";
+import { bytes, count, duration, hasEnded, plural, progress, rate, reasons, saved, time } from "./words.js";
 
 const STATUS_MILLIS = 1000;
-const MOST_EVENTS = 200;
 
 /** The ID of another run, which asks for all events that are kept. */
 const ALL_EVENTS = "0000000000000000-0-0";
 
-const $ = (id) => document.getElementById(id);
-
 const history = new History();
-const told = [];
 const snapshots = new Map();
 let cluster;
 let run;
 let seen = ALL_EVENTS;
 let lastResponse;
 let first;
+let lastNews;
 
 // What the dashboard shows.
 
-function plural(number, one, many) {
-  return number === 1 ? one : many.replace("#", count(number));
-}
-
-/** The most important thing in one sentence, and its state. */
-function headline() {
-  if (cluster.removed) {
-    return ["bad", `This member has been removed from the cluster. ${cluster.nameOf(cluster.removed.toldBy)} says so.`];
-  }
-  const lost = cluster.members.filter((each) => !each.isReached).map((each) => each.name);
-  if (lost.length > 0) {
-    return ["bad", `${list(lost)} ${lost.length === 1 ? "is" : "are"} unreachable`];
-  }
-  const poor = cluster.links.filter((each) => each.state !== "good");
-  if (poor.length > 0) {
-    const [first] = poor;
-    const more = poor.length > 1 ? `, and ${plural(poor.length - 1, "1 more link", "# more links")}` : "";
-    return [first.state, `${cluster.nameOf(first.from)} to ${cluster.nameOf(first.to)}: ${first.word}${more}`];
-  }
-  if (cluster.node && !cluster.node.attached) {
-    return ["warn", "No Raft node is attached to this sidecar"];
-  }
-  const others = cluster.members.length - (cluster.self ? 1 : 0);
-  if (others === 0) {
-    return ["", "There are no peers"];
-  }
-  const name = cluster.self ? "peers" : "members";
-  const all = others === 1 ? "The peer is" : others === 2 ? `Both ${name} are` : `All ${others} ${name} are`;
-  return ["good", `${all} connected`];
-}
-
 function showVerdict() {
-  const [state, text] = headline();
+  const [state, words] = headline(cluster);
   mark($("verdict"), "data-state", state);
-  write($("headline"), text);
-  document.title = `${state === "bad" ? "● " : ""}${text} – rafthttp`;
+  write($("headline"), words);
+  // A screen reader is told of news, and not of each second that passes.
+  const news = words.replace(/[\d.,]+ (m?s|min|h|entr\w+)\b/g, "");
+  mark($("headline"), "aria-live", news === lastNews ? "off" : "polite");
+  lastNews = news;
+  document.title = `${state === "bad" ? "● " : ""}${words} – rafthttp`;
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
-  const dropped = cluster.links.reduce((all, each) => all + history.dropped(each), 0);
+  const dropped = cluster.links.reduce((all, each) => all + each.droppedSum, 0);
   const parts = cluster.self
     ? [`${rate(total("sent"))} messages/s sent`, `${rate(total("received"))} received`]
     : [`${rate(total("sent"))} messages/s`];
-  parts.push(`${count(waiting)} waiting`, `${dropped === 0 ? "none" : count(dropped)} dropped in 15 minutes`);
+  parts.push(`${count(waiting)} waiting`, `${dropped === 0 ? "none" : count(dropped)} dropped since the start`);
   const compressed = bytesOf(cluster.links);
   if (compressed.bytesBefore > 0) {
     parts.push(`compression ${saved(compressed)}`);
@@ -84,139 +59,42 @@ function showVerdict() {
   write($("numbers"), parts.join(" · "));
 }
 
-/** The last minutes in the width of a word. */
-function sparkline(values) {
-  const most = Math.max(1, ...values.map((each) => each ?? 0));
-  const step = 88 / Math.max(1, values.length - 1);
-  const points = values.map((each, i) => (each === null ? "" : `${(i * step).toFixed(1)},${(17 - (each / most) * 15).toFixed(1)}`));
-  return points.filter(Boolean).join(" ");
-}
-
-function rateCell(kind) {
-  return (cell, link) => {
-    if (!cell.firstChild) {
-      cell.append(
-        shape("svg", { class: "spark", viewBox: "0 0 88 18", "aria-hidden": "true" }, shape("polyline", { points: "" })),
-        element("b"),
-      );
-    }
-    const rates = history.rates(kind, link);
-    write(cell.lastChild, rate(rates.at(-1)));
-    mark(cell.querySelector("polyline"), "points", sparkline(rates));
-  };
-}
-
-const text = (of) => (cell, link) => write(cell, of(link));
-
-function stateCell(cell, link) {
-  mark(cell, "data-state", link.state);
-  const since = link.activeSince && link.state === "good" ? ` for ${ago(link.activeSince)}` : "";
-  if (!cell.firstChild) {
-    cell.append(element("span", { class: "mark", "aria-hidden": "true" }), element("b"), element("small"));
-  }
-  write(cell.children[1], link.word);
-  write(cell.children[2], since);
-}
-
-function nameCell(cell, link) {
-  if (!cell.firstChild) {
-    cell.append(element("a", { href: `#${link.key}` }));
-  }
-  write(cell.firstChild, cluster.self ? cluster.nameOf(link.to) : `${cluster.nameOf(link.from)} → ${cluster.nameOf(link.to)}`);
-}
-
-const COLUMNS = [
-  { title: () => (cluster.self ? "Peer" : "From → to"), show: nameCell, role: "rowheader" },
-  { title: () => "State", show: stateCell },
-  { title: () => (cluster.self ? "Sent/s" : "Messages/s"), show: rateCell("sent"), isNumber: true },
-  { title: () => "Received/s", show: rateCell("received"), isNumber: true, isLeftOut: () => !cluster.self },
-  { title: () => "Waiting", show: text((link) => count(link.waiting)), isNumber: true },
-  {
-    title: () => "Round trip",
-    show: text((link) => (link.roundTripNanos === null || !link.activeSince ? "–" : duration(link.roundTripNanos))),
-    isNumber: true,
-    isLeftOut: () => !cluster.links.some((link) => link.roundTripNanos !== null),
-  },
-  { title: () => "In doubt", show: text((link) => count(link.inDoubt)), isNumber: true },
-  { title: () => "Dropped", show: text((link) => count(link.droppedSum)), isNumber: true },
-];
-
 const LANES = ["msgapp", "message", "pipeline"];
 
-/** etcd's streams confirm nothing. Its posts are answered. */
-function isConfirmed(lane) {
-  return selected().dialect === "push" || lane === "pipeline";
-}
-
-const LANE_COLUMNS = [
-  { title: () => "Lane", show: text(([lane]) => lane), role: "rowheader" },
-  { title: () => "State", show: laneState },
-  { title: () => "Sent", show: text(([, lane]) => count(lane.sent)), isNumber: true },
-  { title: () => "Confirmed", show: text(([lane, { delivered }]) => (isConfirmed(lane) ? count(delivered) : "–")), isNumber: true },
-  { title: () => "Waiting", show: text(([, lane]) => count(lane.queuedMessages)), isNumber: true },
-  {
-    title: () => "Round trip",
-    show: text(([, lane]) =>
-      lane.roundTripP99Nanos > 0 ? `${duration(lane.roundTripP50Nanos)}, p99 ${duration(lane.roundTripP99Nanos)}` : "–",
-    ),
-    isNumber: true,
-  },
-  {
-    title: () => "Compression",
-    show: text(([, { encoding }]) =>
-      encoding.bytesBefore > 0 ? `${bytes(encoding.bytesBefore)} → ${bytes(encoding.bytesAfter)}, ${saved(encoding)}` : "–",
-    ),
-    isNumber: true,
-    isLeftOut: () => selected().bytesBefore === 0,
-  },
-  { title: () => "In doubt", show: text(([, lane]) => count(lane.inDoubt)), isNumber: true },
-  { title: () => "Dropped", show: text(([, lane]) => reasons(lane.dropped) || "0"), isNumber: true },
-];
-
-function laneState(cell, [name, lane]) {
+function laneState([name, lane]) {
   const isPost = name === "pipeline";
-  mark(cell, "data-state", isPost ? "" : lane.attached ? "good" : "bad");
-  if (!cell.firstChild) {
-    cell.append(element("span", { class: "mark", "aria-hidden": "true" }), element("b"), element("small"));
-  }
-  write(cell.children[1], isPost ? "posts" : lane.attached ? "attached" : "detached");
-  const failure = !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.withNames(lane.lastFailure.reason)}` : "";
+  const failure = !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.plain(lane.lastFailure.reason)}` : "";
   const { compression, checksums } = lane.encoding;
   const ways = [lane.batched && "in batches", compression, checksums && "checksums"].filter(Boolean).join(", ");
-  write(cell.children[2], failure || (ways && ` ${ways}`));
+  const [state, word] = isPost ? ["", "posts"] : lane.attached ? ["good", "attached"] : ["bad", "detached"];
+  return [state, word, failure || (ways && ` ${ways}`)];
 }
 
-function showTable(table, columns, rows, keyOf) {
-  const shown = columns.filter((each) => !each.isLeftOut?.());
-  const titles = shown.map((each) => each.title());
-  if (table.dataset.titles !== titles.join()) {
-    table.dataset.titles = titles.join();
-    table.dataset.numbers = shown.filter((each) => each.isNumber).length;
-    const headers = shown.map((each, i) =>
-      element("th", { role: "columnheader", scope: "col", class: each.isNumber ? "number" : "" }, titles[i]),
-    );
-    table.tHead.replaceChildren(element("tr", { role: "row" }, ...headers));
-    table.tBodies[0].replaceChildren();
-  }
-  const make = () =>
-    element(
-      "tr",
-      { role: "row" },
-      ...shown.map((each, i) =>
-        element(each.role ? "th" : "td", {
-          role: each.role ?? "cell",
-          class: each.isNumber ? "number" : "",
-          "data-title": titles[i],
-          ...(each.role ? { scope: "row" } : {}),
-        }),
-      ),
-    );
-  children(table.tBodies[0], rows, keyOf, make, (row, item) => shown.forEach((each, i) => each.show(row.children[i], item)));
+function laneColumns(link) {
+  const number = (title, of) => ({ title, show: text(([name, lane]) => of(lane, name)), isNumber: true });
+  const roundTrip = (lane) => (lane.roundTripP99Nanos > 0 ? `${duration(lane.roundTripP50Nanos)}, p99 ${duration(lane.roundTripP99Nanos)}` : "–");
+  const compression = ({ encoding }) =>
+    encoding.bytesBefore > 0 ? `${bytes(encoding.bytesBefore)} → ${bytes(encoding.bytesAfter)}, ${saved(encoding)}` : "–";
+  return [
+    { title: "Lane", show: text(([name]) => name) },
+    { title: "State", show: stated(laneState) },
+    number("Sent", (lane) => count(lane.sent)),
+    // etcd's streams confirm nothing. Its posts are answered, but a relay does not count that.
+    number("Confirmed", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
+    number("Waiting", (lane) => count(lane.queuedMessages)),
+    number("Round trip", roundTrip),
+    { ...number("Compression", compression), isLeftOut: link.bytesBefore === 0 },
+    number("In doubt", (lane) => count(lane.inDoubt)),
+    number("Dropped", (lane) => reasons(lane.dropped) || "0"),
+  ];
 }
 
-/** The link that the user chose or, before that, the first one that is unhealthy, or else the busiest one. */
+/** The link that the user chose or, before that, the first one that is unhealthy, or else the busiest one. A phone waits for the choice. */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
+  if (narrow.matches && isMatrix(cluster)) {
+    return find(location.hash.slice(1));
+  }
   const most = (a, b) => (b.sent > a.sent ? b : a);
   const link =
     find(location.hash.slice(1)) ??
@@ -225,6 +103,21 @@ function selected() {
     cluster.links.reduce(most, cluster.links[0]);
   first = link?.key;
   return link;
+}
+
+const RANGE = 900;
+
+// The newest numbers are above them. Those of the last sample would differ.
+const raftCharts = { commits: new Chart("Committed", "entries/s", false), lag: new Chart("Lag", "entries", false) };
+$("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
+
+function showRaftCharts() {
+  $("log").hidden = cluster.raft.commit === undefined;
+  if (!$("log").hidden) {
+    raftCharts.commits.show("Committed", history.times, [{ name: "", values: history.commitRates(), colour: "blue" }], RANGE);
+    const lags = cluster.members.map(({ id, name }, i) => ({ name, values: history.lags(id), colour: PALETTE[i % PALETTE.length] }));
+    raftCharts.lag.show("Lag", history.times, lags.filter(({ values }) => values.some((each) => each !== null)), RANGE);
+  }
 }
 
 const charts = {
@@ -241,9 +134,6 @@ function showLink() {
   if (!link) {
     return;
   }
-  for (const row of $("links").tBodies[0].rows) {
-    mark(row, "aria-current", String(row.dataset.key === link.key));
-  }
   const [from, to] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
   write($("link-title"), `${from} → ${to}`);
   const facts = [link.urls.join(", "), `dialect ${link.dialect}`];
@@ -258,20 +148,19 @@ function showLink() {
     facts.push(`${plural(link.mismatches, "1 checksum mismatch", "# checksum mismatches")} from ${to}`);
   }
   write($("link-facts"), facts.join(" · "));
-  showTable($("lanes"), LANE_COLUMNS, LANES.map((lane) => [lane, link.lanes[lane]]), ([name]) => name);
+  showTable($("lanes"), laneColumns(link), LANES.map((lane) => [lane, link.lanes[lane]]), ([name]) => name);
 
-  const range = 900;
   const byType = (kind) => history.ratesByType(kind, link).map(({ type, rates }) => ({ name: type, values: rates }));
-  charts.sent.show(cluster.form === "relay" ? "Passed on" : `Sent to ${to}`, history.times, byType("sent"), range);
+  charts.sent.show(cluster.form === "relay" ? "Passed on" : `Sent to ${to}`, history.times, byType("sent"), RANGE);
   charts.received.element.hidden = !cluster.self;
   if (cluster.self) {
-    charts.received.show(`Received from ${to}`, history.times, byType("received"), range);
+    charts.received.show(`Received from ${to}`, history.times, byType("received"), RANGE);
   }
-  charts.waiting.show("Waiting", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], range);
+  charts.waiting.show("Waiting", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], RANGE);
   const trips = history.roundTrips(link);
   charts.trips.element.hidden = trips.every((each) => each === null);
   if (!charts.trips.element.hidden) {
-    charts.trips.show("Round trip", history.times, [{ name: "mean", values: trips, spans: true }], range);
+    charts.trips.show("Round trip", history.times, [{ name: "mean", values: trips, spans: true }], RANGE);
   }
 }
 
@@ -305,24 +194,9 @@ function showSnapshots() {
       bar.value = each.bytes;
     }
     mark(row, "data-state", { failed: "bad", finished: "good", resuming: "warn" }[each.state] ?? "");
-    write(words, progress(each));
-    write(retries, each.lastError ? `Retries: ${reasons(each.retries)}. The last: ${cluster.withNames(each.lastError)}` : "");
+    write(words, cluster.plain(progress(each)));
+    write(retries, each.lastError ? `Retries: ${reasons(each.retries)}. The last: ${cluster.plain(each.lastError)}` : "");
   });
-}
-
-function showEvents() {
-  const make = (event) => {
-    const [state, words] = sentence(event.kind, event.data, cluster.nameOf);
-    const at = new Date(event.data.time ?? event.data.started ?? Date.now());
-    return element(
-      "li",
-      { "data-state": state },
-      element("time", { datetime: at.toISOString() }, time(at)),
-      element("span", { class: "mark", "aria-hidden": "true" }),
-      element("span", {}, cluster.withNames(words)),
-    );
-  };
-  children($("events").querySelector("ol"), told, (event) => event.id, make, () => {});
 }
 
 function show() {
@@ -331,11 +205,13 @@ function show() {
   }
   $("main").hidden = false;
   showVerdict();
-  draw($("drawing"), cluster);
-  showTable($("links"), COLUMNS, cluster.links, (link) => link.key);
+  showRaft(cluster);
+  draw($("drawing"), cluster, history);
+  showLinks($("links"), cluster, history, selected());
+  showRaftCharts();
   showLink();
   showSnapshots();
-  showEvents();
+  showEvents($("events").querySelector("ol"), cluster);
 }
 
 function live(state, word) {
@@ -354,7 +230,7 @@ async function refresh() {
   if (status.run !== run) {
     run = status.run;
     history.clear();
-    told.length = 0;
+    forgetEvents();
     snapshots.clear();
   }
   cluster = clusterOf(status);
@@ -374,8 +250,7 @@ function take(kind, data, id) {
       return;
     }
   }
-  told.unshift({ id: `${id} ${kind}`, kind, data });
-  told.length = Math.min(told.length, MOST_EVENTS);
+  addEvent(kind, data, id);
 }
 
 /** Runs a task again and again, and at once when it is asked to. */
@@ -469,8 +344,8 @@ window.addEventListener("hashchange", () => {
   show();
   $("link-title").focus();
 });
-new ResizeObserver(() => cluster && showLink()).observe($("charts"));
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => cluster && showLink());
+new ResizeObserver(show).observe($("who").parentElement);
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", show);
 tap((id) => cluster?.nameOf(id) ?? id);
 
 for (;;) {

@@ -1,5 +1,10 @@
 // Small steps on the dashboard. Text is only written where it has changed, so that a screen reader is not told twice.
 
+export const $ = (id) => document.getElementById(id);
+
+/** The window of a phone, as in dashboard.css. */
+export const narrow = matchMedia("(max-width: 720px)");
+
 /** Makes an element with attributes and children. */
 export function element(name, attributes = {}, ...children) {
   return filled(document.createElement(name), attributes, children);

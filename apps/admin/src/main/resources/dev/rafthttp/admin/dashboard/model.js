@@ -1,5 +1,7 @@
 // What GET /v1/status and GET /v1/history tell, in one form for a sidecar and for a relay.
 
+import { withoutExceptions } from "./words.js";
+
 const STREAMS = ["msgapp", "message"];
 
 function sum(values) {
@@ -19,6 +21,31 @@ export function bytesOf(all) {
 }
 
 /**
+ * The lanes of a relay's transport, with the posts that pass beside it on the pipeline. So they add up to what the relay counts in
+ * this direction.
+ */
+function withPosts(lanes, traffic) {
+  const types = Object.values(traffic.types);
+  const rest = {
+    sent: sum(types.map((type) => type.out)),
+    inDoubt: traffic.inDoubt,
+    dropped: types.reduce((all, type) => addTo(all, type.dropped), {}),
+  };
+  // The counts are read one after the other, and a lane also counts what it drops of the opposite direction.
+  const take = (counts, key, most) => {
+    const taken = Math.min(most, counts[key] ?? 0);
+    counts[key] = (counts[key] ?? 0) - taken;
+    return taken;
+  };
+  const streams = STREAMS.map((name) => {
+    const lane = lanes[name];
+    const dropped = Object.entries(lane.dropped).map(([reason, most]) => [reason, take(rest.dropped, reason, most)]);
+    return [name, { ...lane, sent: take(rest, "sent", lane.sent), inDoubt: take(rest, "inDoubt", lane.inDoubt), dropped: Object.fromEntries(dropped) }];
+  });
+  return { ...Object.fromEntries(streams), pipeline: { ...lanes.pipeline, ...rest, delivered: null } };
+}
+
+/**
  * The way from one member to another, as one transport sees it.
  *
  * @param from the member for which the transport sends
@@ -26,12 +53,11 @@ export function bytesOf(all) {
  * @param traffic what a relay counted in this direction, posts included
  */
 function link(from, peer, traffic) {
-  const lanes = Object.values(peer.lanes);
+  const byName = traffic ? withPosts(peer.lanes, traffic) : peer.lanes;
+  const lanes = Object.values(byName);
   const measured = lanes.filter((lane) => lane.roundTripP99Nanos > 0);
   const slowest = measured.sort((a, b) => b.roundTripP99Nanos - a.roundTripP99Nanos)[0];
-  const dropped = traffic
-    ? Object.values(traffic.types).reduce((all, type) => addTo(all, type.dropped), {})
-    : lanes.reduce((all, lane) => addTo(all, lane.dropped), {});
+  const dropped = lanes.reduce((all, lane) => addTo(all, lane.dropped), {});
   return {
     key: `${from}-${peer.id}`,
     from,
@@ -40,13 +66,13 @@ function link(from, peer, traffic) {
     dialect: peer.dialect,
     activeSince: peer.activeSince ? new Date(peer.activeSince) : null,
     isSlow: peer.link?.slow ?? false,
-    lanes: peer.lanes,
+    lanes: byName,
     snapshots: peer.snapshots,
     detached: STREAMS.filter((lane) => !peer.lanes[lane].attached),
     received: peer.received,
-    sent: traffic ? sum(Object.values(traffic.types).map((type) => type.out)) : sum(lanes.map((lane) => lane.sent)),
+    sent: sum(lanes.map((lane) => lane.sent)),
     waiting: sum(lanes.map((lane) => lane.queuedMessages)),
-    inDoubt: traffic ? traffic.inDoubt : sum(lanes.map((lane) => lane.inDoubt)),
+    inDoubt: sum(lanes.map((lane) => lane.inDoubt)),
     dropped,
     droppedSum: sum(Object.values(dropped)),
     ...bytesOf(lanes.map((lane) => lane.encoding)),
@@ -75,6 +101,7 @@ function ofRelay(status) {
   return {
     form: "relay",
     self: null,
+    local: status.local,
     names: new Map(status.members.map((member) => [member.id, member.name])),
     links: status.proxies.flatMap((proxy) =>
       proxy.peers.map((peer) => link(proxy.member, peer, traffic.get(`${proxy.member}-${peer.id}`) ?? nothing)),
@@ -95,17 +122,17 @@ function ofProcess(status) {
 /** The cluster of a status document: its members and links, each with a state in one word. */
 export function clusterOf(status) {
   const cluster = status.proxies ? ofRelay(status) : status.transports ? ofProcess(status) : ofSidecar(status);
-  const reached = new Set(cluster.links.filter((each) => each.activeSince).map((each) => each.to));
+  cluster.raft = status.raft;
   cluster.nameOf = (id) => cluster.names.get(id) || id;
   // Shorter IDs cannot be told from words and numbers.
-  cluster.withNames = (text) => text.replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
+  cluster.plain = (text) => withoutExceptions(text).replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
   const byName = (a, b) => cluster.nameOf(a).localeCompare(cluster.nameOf(b), "en", { numeric: true });
   const members = [...cluster.names.keys()].sort((a, b) => (b === cluster.self) - (a === cluster.self) || byName(a, b));
   cluster.links.sort((a, b) => byName(a.from, b.from) || byName(a.to, b.to));
   cluster.members = members.map((id) => ({
     id,
     name: cluster.nameOf(id),
-    isReached: id === cluster.self || reached.has(id),
+    isReached: !status.raft.unreachable.includes(id),
   }));
   const lost = new Set(cluster.members.filter((each) => !each.isReached).map((each) => each.id));
   for (const each of cluster.links) {
@@ -135,8 +162,8 @@ const METRICS = {
   rafthttp_queued_messages: ["waiting", "local", "peer"],
   rafthttp_round_trip_seconds_count: ["trips", "local", "peer"],
   rafthttp_round_trip_seconds_sum: ["tripSeconds", "local", "peer"],
-  rafthttp_dropped_messages_total: ["dropped", "local", "peer"],
-  rafthttp_relay_dropped_messages_total: ["dropped", "from", "to"],
+  rafthttp_raft_commit_index: ["commit"],
+  rafthttp_raft_follower_lag_entries: ["lag", "member"],
 };
 
 /** The samples of the last minutes, by link. The newest samples are added as they are made. */
@@ -167,9 +194,9 @@ export class History {
     this.last = document.times.at(-1);
     this.times.push(...document.times.map((time) => Date.parse(time) / 1000));
     for (const { metric, labels, values } of document.series) {
-      const [kind, from, to] = METRICS[metric] ?? [];
+      const [kind, ...ends] = METRICS[metric] ?? [];
       if (kind) {
-        const row = this.#row(`${kind} ${labels[from]}-${labels[to]}`, labels.type ?? "");
+        const row = this.#row(`${kind} ${ends.map((end) => labels[end]).join("-")}`, labels.type ?? "");
         values.forEach((value, i) => {
           if (value !== null) {
             row[before + i] = (row[before + i] ?? 0) + value;
@@ -243,11 +270,14 @@ export class History {
     return trips.map((count, i) => (count > 0 ? (seconds[i] / count) * 1000 : null));
   }
 
-  /** How many messages were dropped in the whole window. */
-  dropped(link_) {
-    const gone = this.ratesByType("dropped", link_).flatMap(({ rates }) =>
-      rates.map((rate, i) => (rate ?? 0) * (this.times[i] - this.times[i - 1] || 0)),
-    );
-    return Math.round(sum(gone));
+  /** The entries that were committed per second. An index that appears or falls is no increase. */
+  commitRates() {
+    const indexes = this.values("commit", { key: "" });
+    return this.#increases(indexes).map((each, i) => (indexes[i - 1] === null || indexes[i] < indexes[i - 1] ? null : each));
+  }
+
+  /** How many entries a member was behind. */
+  lags(member) {
+    return this.values("lag", { key: member });
   }
 }

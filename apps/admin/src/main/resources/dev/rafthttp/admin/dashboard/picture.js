@@ -1,14 +1,15 @@
-// The cluster as a picture: its members, and a line for each lane between them.
+// The cluster as a picture: its members, and an arrow for each direction, whose width shows how many messages it carries.
 
 import { shape } from "./dom.js";
+import { rate } from "./words.js";
 
 const WIDTH = 360;
 
-/** So many peers around a member have space for words, and so many members in a ring. The table has them all. */
-const MOST_PEERS = 6;
-const MOST_IN_RING = 3;
+/** So many members leave space for numbers beside the arrows. */
+const MOST_WITH_NUMBERS = 3;
 
-const LANES = ["msgapp", "message"];
+/** From the middle of a member to its arrows. */
+const CLEARANCE = 24;
 
 function places(members, self) {
   const around = (count, radius, middle, first) =>
@@ -20,106 +21,71 @@ function places(members, self) {
     return { height: 120, all: [{ x: 60, y: 46 }, { x: WIDTH - 60, y: 46 }] };
   }
   if (members.length === 3) {
-    return { height: 282, all: [{ x: WIDTH / 2, y: 42 }, { x: 54, y: 236 }, { x: WIDTH - 54, y: 236 }] };
+    return { height: 290, all: [{ x: WIDTH / 2, y: 46 }, { x: 54, y: 240 }, { x: WIDTH - 54, y: 240 }] };
   }
   if (self) {
-    return { height: 320, all: [{ x: WIDTH / 2, y: 154 }, ...around(members.length - 1, 122, 154, -Math.PI / 2)] };
+    return { height: 330, all: [{ x: WIDTH / 2, y: 164 }, ...around(members.length - 1, 122, 164, -Math.PI / 2)] };
   }
-  return { height: 320, all: around(members.length, 122, 154, -Math.PI / 2) };
+  // Turned so that no member is level with the middle, where its name would cross the arrows.
+  const turn = members.length % 4 === 0 ? Math.PI / members.length : 0;
+  return { height: 330, all: around(members.length, members.length === 4 ? 156 : 122, 164, -Math.PI / 2 - turn) };
 }
 
-/** The links between two members, whatever their directions. */
-function pairs(links) {
-  const all = new Map();
-  for (const link of links) {
-    const key = [link.from, link.to].sort().join("-");
-    all.set(key, [...(all.get(key) ?? []), link]);
-  }
-  return [...all.values()];
+/** Each direction that is known, with its messages per second. A sidecar's link stands for both. */
+function directions(cluster, history) {
+  const newest = (kind, link) => history.rates(kind, link).at(-1) ?? null;
+  return cluster.links.flatMap((link) => [
+    { ...link, rate: newest("sent", link) },
+    ...(cluster.self ? [{ ...link, from: link.to, to: link.from, rate: newest("received", link) }] : []),
+  ]);
 }
 
-function stateOfLane(lane, links) {
-  if (links.some((link) => link.state === "bad")) {
-    return ["bad", "detached"];
-  }
-  const attached = links.filter((link) => link.lanes[lane].attached).length;
-  if (attached === links.length) {
-    return links.some((link) => link.isSlow) ? ["warn", "slow"] : ["good", "attached"];
-  }
-  return ["warn", attached === 0 ? "detached" : "one way"];
-}
-
-/** Parallel lines between two members: those of the lanes, and for both directions if both are known. */
-function lines(links, from, to) {
+/** An arrow on the right side of the way between two members, so that the opposite one has the other side. */
+function arrow(direction, from, to, hasNumber) {
   const length = Math.hypot(to.x - from.x, to.y - from.y);
-  const across = { x: -(to.y - from.y) / length, y: (to.x - from.x) / length };
   const along = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
-  const all = links.flatMap((link) => LANES.map((lane) => ({ link, lane })));
-  return all.map(({ link, lane }, i) => {
-    const off = (i - (all.length - 1) / 2) * 4.5;
-    const state = link.state === "bad" ? "bad" : link.lanes[lane].attached ? (link.isSlow ? "warn" : "good") : "warn";
-    return shape("line", {
-      class: "lane",
-      "data-state": state,
-      x1: from.x + along.x * 17 + across.x * off,
-      y1: from.y + along.y * 17 + across.y * off,
-      x2: to.x - along.x * 17 + across.x * off,
-      y2: to.y - along.y * 17 + across.y * off,
-    });
-  });
+  const at = (forward, right) => ({ x: from.x + along.x * forward - along.y * right, y: from.y + along.y * forward + along.x * right });
+  const isUp = direction.state !== "bad";
+  const width = isUp ? Math.min(6, 1 + 1.2 * Math.log10(1 + (direction.rate ?? 0))) : 1.5;
+  const side = 6;
+  const head = 3 + width / 2;
+  const tip = length - CLEARANCE;
+  const [start, end] = [at(CLEARANCE, side), at(tip - 2 * head, side)];
+  const corners = [at(tip, side), at(tip - 2 * head, side - head), at(tip - 2 * head, side + head)];
+  const parts = [
+    shape("line", { x1: start.x, y1: start.y, x2: end.x, y2: end.y, "stroke-width": width }),
+    shape("polygon", { points: corners.map(({ x, y }) => `${x},${y}`).join(" ") }),
+  ];
+  if (hasNumber && isUp && direction.rate !== null) {
+    const anchor = Math.abs(along.y) < 0.1 ? "middle" : along.y > 0 ? "end" : "start";
+    parts.push(shape("text", { ...at(length * 0.56, side + 12), "text-anchor": anchor }, `${rate(direction.rate)}/s`));
+  }
+  const isIdle = direction.state === "good" && !(direction.rate > 0);
+  return shape("g", { class: isIdle ? "edge idle" : "edge", "data-state": direction.state, "data-key": `${direction.from}-${direction.to}` }, ...parts);
 }
 
-/** The state of both lanes in words, beside their lines if there is space. */
-function words(links, from, to, hasSpace) {
-  const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
-  const isLevel = Math.abs(from.y - to.y) < 1;
-  let place = { x: middle.x, y: middle.y, "text-anchor": "middle" };
-  if (hasSpace && isLevel) {
-    place.y += 26;
-  } else if (hasSpace) {
-    const isLeft = middle.x < WIDTH / 2;
-    place = { x: middle.x + (isLeft ? -12 : 12), y: middle.y - 4, "text-anchor": isLeft ? "end" : "start" };
-  }
-  return LANES.map((lane, i) => {
-    const [state, word] = stateOfLane(lane, links);
-    return shape("text", { class: "lane-word", "data-state": state, ...place, y: place.y + i * 15 }, `${lane} ${word}`);
-  });
+function node(member, { x, y }, isAbove, cluster) {
+  const isLeader = member.id === cluster.raft.leader;
+  const name = member.name.length > 14 ? `${member.name.slice(0, 13)}…` : member.name;
+  const roles = [isLeader && "leader", member.id === (cluster.self ?? cluster.local) && "here"].filter(Boolean).join(", ");
+  return shape(
+    "g",
+    { class: isLeader ? "member leader" : "member", "data-state": member.isReached ? "good" : "bad", "data-key": member.id },
+    ...(isLeader ? [shape("circle", { class: "halo", cx: x, cy: y, r: 16 })] : []),
+    shape("circle", { cx: x, cy: y, r: 10 }),
+    shape("text", { class: "name", x, y: isAbove ? y - 24 : y + 34 }, name, shape("tspan", {}, roles && ` · ${roles}`)),
+  );
 }
 
 /** Draws the cluster anew. */
-export function draw(svg, cluster) {
-  const { height, all } = places(cluster.members, cluster.self);
-  const at = new Map(cluster.members.map((member, i) => [member.id, all[i]]));
-  const between = pairs(cluster.links);
-  const under = [];
-  const over = [];
-  for (const links of between) {
-    const [from, to] = [at.get(links[0].from), at.get(links[0].to)];
-    under.push(...lines(links, from, to));
-    if (cluster.self ? between.length <= MOST_PEERS : cluster.members.length <= MOST_IN_RING) {
-      over.push(...words(links, from, to, cluster.members.length <= MOST_IN_RING));
-    }
-  }
-  for (const member of cluster.members) {
-    const { x, y } = at.get(member.id);
-    const isAbove = cluster.members.length > 2 && y < height / 2 - 10;
-    over.push(
-      shape("circle", {
-        class: member.id === cluster.self ? "member self" : "member",
-        "data-state": member.isReached ? "good" : "bad",
-        cx: x,
-        cy: y,
-        r: 10,
-      }),
-      shape("text", { class: "name", x, y: isAbove ? y - 18 : y + 27 }, member.name.length > 14 ? `${member.name.slice(0, 13)}…` : member.name),
-    );
-  }
+export function draw(svg, cluster, history) {
+  const { members, links, raft, nameOf } = cluster;
+  const { height, all } = places(members, cluster.self);
+  const at = new Map(members.map((member, i) => [member.id, all[i]]));
+  const arrows = directions(cluster, history).map((each) => arrow(each, at.get(each.from), at.get(each.to), members.length <= MOST_WITH_NUMBERS));
+  const nodes = members.map((member, i) => node(member, all[i], members.length > 2 && all[i].y < height / 2 - 10, cluster));
+  const words = links.map((link) => `${nameOf(link.from)} to ${nameOf(link.to)}: ${link.word}`);
   svg.setAttribute("viewBox", `0 0 ${WIDTH} ${height}`);
-  svg.setAttribute("aria-label", between.map((links) => inWords(links, cluster)).join(". "));
-  svg.replaceChildren(...under, ...over);
-}
-
-function inWords(links, cluster) {
-  const lanes = LANES.map((lane) => `${lane} ${stateOfLane(lane, links)[1]}`).join(", ");
-  return `${cluster.nameOf(links[0].from)} and ${cluster.nameOf(links[0].to)}: ${lanes}`;
+  svg.setAttribute("aria-label", [...(raft.leader ? [`${nameOf(raft.leader)} leads`] : []), ...words].join(". "));
+  svg.replaceChildren(...arrows, ...nodes);
 }

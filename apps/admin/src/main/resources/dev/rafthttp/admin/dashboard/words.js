@@ -8,6 +8,11 @@ export function count(value) {
   return whole.format(value);
 }
 
+/** One of two texts; the second has # for the number. */
+export function plural(number, one, many) {
+  return number === 1 ? one : many.replace("#", count(number));
+}
+
 /** A rate: small ones with a fraction. */
 export function rate(value) {
   return value === null || value === undefined ? "–" : value < 10 ? short.format(value) : whole.format(value);
@@ -23,6 +28,24 @@ export function duration(nanos) {
 export function ago(date) {
   return roughly(Math.max(0, Math.round((Date.now() - date.getTime()) / 1000)));
 }
+
+/** A duration of seconds. */
+export function span(seconds) {
+  if (seconds <= 0) {
+    return "0 s";
+  }
+  return seconds < 10 ? duration(seconds * 1e9) : roughly(Math.round(seconds));
+}
+
+/** A failure without the names of Java's exceptions. One that has no message becomes the words of its name. */
+export function withoutExceptions(text) {
+  const words = (name) => name.replace(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, " ").toLowerCase();
+  return text.replace(/\b(?:[a-z]\w*\.)*(?:\w+\$)?([A-Z]\w*?)?(?:Exception|(?<=\w)Error)\b(: )?/g, (_, name = "Failure", message) =>
+    message ? "" : (FAILURES[name.toUpperCase()] ?? words(name)),
+  );
+}
+
+const FAILURES = { EOF: "the connection ended", IO: "the connection failed", CLOSEDCHANNEL: "the connection was closed" };
 
 function roughly(seconds) {
   if (seconds < 120) {
@@ -91,13 +114,9 @@ function delay(e) {
 }
 
 const SENTENCES = {
-  run: (e) => ["", `This run began at ${time(new Date(e.started))}`],
   missed: (e) => ["", `${count(e.events)} earlier events are no longer kept`],
-  "peer-active": (e, name) => ["good", `${name(e.peer)} is active`],
-  "peer-inactive": (e, name) => ["bad", `${name(e.peer)} is no longer active`],
   "peer-slow": (e, name) => ["warn", `${way(e, name)} is slow: ${delay(e)}`],
   "peer-recovered": (e, name) => ["good", `${way(e, name)} is no longer slow: ${delay(e)}`],
-  unreachable: (e, name) => ["bad", `${name(e.peer)} is unreachable`],
   "message-dropped": (e, name) => [
     "warn",
     `${count(e.messages)} × ${e.type} from ${name(e.from)} to ${name(e.to)} dropped: ${e.reason}`,
@@ -113,14 +132,12 @@ const SENTENCES = {
   "member-removed": (e, name) => ["bad", `${name(e.member)} has been removed: ${e.reason}`],
   "member-added": (e) => ["", `${e.name} was added`],
   "member-updated": (e) => ["", `${e.name} was changed`],
-  "lane-attached": (e, name) => ["good", `${e.lane} from ${name(e.from)} to ${name(e.to)} is attached`],
   "snapshot-ended": (e, name) => [
     e.succeeded ? "good" : "bad",
     `A snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "has arrived" : "has failed"} after ${bytes(e.bytes)}`,
   ],
-  "lane-detached": (e, name) => ["warn", `${e.lane} from ${name(e.from)} to ${name(e.to)} is detached${e.reason ? `: ${e.reason}` : ""}`],
-  "dial-failed": (e, name) => ["bad", `${name(e.member)} cannot be reached (${count(e.total)} times): ${e.reason}`],
-  "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}: ${e.reason}`],
+  "lane-detached": (e, name) => ["warn", `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} was lost${e.reason ? `: ${e.reason}` : ""}`],
+  "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}${e.total > 1 ? `, ${count(e.total)} times` : ""}: ${e.reason}`],
   "faults-script-ended": (e) => ["", `The last of ${count(e.steps)} steps of the script for faults has begun`],
   "safety-violation": (e) => ["bad", `Raft's ${e.property} is violated: ${e.description}`],
   "member-contested": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.admin.raft.RaftStatus.Outage;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
+import java.io.EOFException;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -39,13 +41,26 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
+    void shouldNotWaitForStreamsToBreakWhenAMemberSendsNoneAndCannotBeDialled() {
+        links.get(List.of(B, C)).streamOpened(StreamType.MESSAGE, Direction.INBOUND);
+        failDial(A, C);
+        failDial(B, C);
+        assertThat(observer.status().unreachable()).isEmpty();
+
+        links.get(List.of(B, C)).streamClosed(StreamType.MESSAGE, Direction.INBOUND, new EOFException());
+        assertThat(observer.status().unreachable()).containsExactly(C);
+    }
+
+    @Test
     void shouldNotBlameTheSurvivorWhenAllOthersStop() {
         setLinks(B, false);
         setLinks(C, false);
         pass(100);
         observer.heard(A);
 
-        assertThat(observer.status().outages()).extracting(Outage::member).containsExactlyInAnyOrder(B, C);
+        assertThat(observer.status().outages())
+                .extracting(Outage::member, Outage::from)
+                .containsExactlyInAnyOrder(tuple(B, List.of(A)), tuple(C, List.of(A)));
     }
 
     @Test

@@ -184,6 +184,7 @@ class RaftObserverTest extends ObserverFixture {
         commit(0, A, 2, 6, B, C);
 
         assertThat(election().winner()).contains(A);
+        assertThat(election().outcome()).isEqualTo("failed");
         assertThat(observer.totals().elections()).isZero();
     }
 
@@ -198,6 +199,14 @@ class RaftObserverTest extends ObserverFixture {
 
         assertThat(observer.status().leader()).contains(B);
         assertThat(election().transfer()).isTrue();
+    }
+
+    @Test
+    void shouldShowOnlyFollowersOfTheNewLeaderWhenItsMessagesToOthersDoNotPass() {
+        commit(0, A, 2, 5, B, C);
+        send(B, A, message(MsgHeartbeat, 3).setCommit(9));
+
+        assertThat(observer.status().followers()).containsExactly(follower(A, true, 5, 4, 0));
     }
 
     @Test

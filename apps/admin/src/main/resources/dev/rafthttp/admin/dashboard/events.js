@@ -1,0 +1,81 @@
+// What has happened. An outage is one line, however many events its links cause; so is whatever else repeats.
+
+import { children, element, mark, write } from "./dom.js";
+import { count, list, sentence, span, time } from "./words.js";
+
+const MOST_EVENTS = 200;
+
+/** The outages of the status tell all that these do. */
+const OF_OUTAGES = new Set(["peer-active", "peer-inactive", "unreachable", "dial-failed", "lane-attached"]);
+
+/** The streams of a member that comes or goes do so within this time. */
+const MARGIN_MILLIS = 6000;
+
+/** For events that repeat: what they are about. */
+const SUBJECTS = {
+  "lane-detached": (e) => [e.from, e.to].sort(),
+  "message-dropped": (e) => [e.from, e.to, e.type, e.reason],
+  "request-refused": (e) => [e.frontend, e.from, e.request, e.status],
+  "member-contested": (e) => [e.from],
+};
+
+/** The newest first. */
+const told = [];
+
+export function forgetEvents() {
+  told.length = 0;
+}
+
+export function addEvent(kind, data, id) {
+  // A relay refuses a stream in this way whenever it cannot reach the member that is asked.
+  if (!OF_OUTAGES.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
+    told.unshift({ key: `${kind} ${SUBJECTS[kind]?.(data) ?? id}`, kind, data, at: new Date(data.time ?? Date.now()) });
+    told.length = Math.min(told.length, MOST_EVENTS);
+  }
+}
+
+function isPartOf({ kind, data, at }, { member, started, ended }) {
+  const isSymptom = kind === "lane-detached" || (kind === "request-refused" && data.status >= 500);
+  const isMeanwhile = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
+  return isSymptom && isMeanwhile && [data.from, data.to, data.frontend].includes(member);
+}
+
+function outageLine({ member, from, started, ended, interruptions, reason }, name) {
+  const lasted = span(((ended ? Date.parse(ended) : Date.now()) - Date.parse(started)) / 1000);
+  const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? `, lost ${count(interruptions)} times` : ""}`;
+  // The line names the member already.
+  const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
+  return {
+    key: `outage ${member} ${started}`,
+    at: new Date(started),
+    isOpen: !ended,
+    state: ended ? "good" : "bad",
+    words: ended ? `${name(member)} is back. It was unreachable ${others}${why}` : `${name(member)} has been unreachable ${others}${why}`,
+  };
+}
+
+/** A link that is cut is an outage of each end, as the other sees it. One line is enough. */
+function isMirror(outage, all) {
+  const isSingle = (each, from) => each.from.length === 1 && each.from[0] === from;
+  const isAtOnce = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;
+  return all.some((other) => other.member < outage.member && isSingle(outage, other.member) && isSingle(other, outage.member) && isAtOnce(other));
+}
+
+export function showEvents(parent, { raft: { outages }, nameOf, plain }) {
+  const newest = new Map();
+  for (const event of told.filter((each) => !outages.some((outage) => isPartOf(each, outage)))) {
+    if (!newest.has(event.key)) {
+      const [state, words] = sentence(event.kind, event.data, nameOf);
+      newest.set(event.key, { ...event, state, words });
+    }
+  }
+  const lines = [...outages.filter((each) => !isMirror(each, outages)).map((each) => outageLine(each, nameOf)), ...newest.values()];
+  lines.sort((a, b) => Boolean(b.isOpen) - Boolean(a.isOpen) || b.at - a.at);
+  const make = () => element("li", {}, element("time"), element("span", { class: "mark", "aria-hidden": "true" }), element("span"));
+  children(parent, lines, (line) => line.key, make, (row, line) => {
+    mark(row, "data-state", line.state);
+    mark(row.firstChild, "datetime", line.at.toISOString());
+    write(row.firstChild, time(line.at));
+    write(row.lastChild, plain(line.words));
+  });
+}

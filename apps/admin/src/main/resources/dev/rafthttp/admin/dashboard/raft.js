@@ -1,0 +1,168 @@
+// Raft, as the messages show it: leader, quorum, followers, elections and groups.
+
+import { $, children, element, mark, narrow, write } from "./dom.js";
+import { showTable, stated, text } from "./table.js";
+import { count, list, plural, rate, span, time } from "./words.js";
+
+const known = (value, format) => (value === undefined ? "–" : format(value));
+
+function showFact(id, state, value, remark) {
+  mark($(id), "data-state", state);
+  write($(id).querySelector("b"), value);
+  write($(id).querySelector("small"), remark);
+}
+
+function showFacts({ raft, nameOf }) {
+  $("raft").hidden = !raft.quorum;
+  if (!raft.quorum) {
+    return;
+  }
+  const won = raft.elections.find((each) => each.group === "0" && each.term === raft.term && each.outcome === "won");
+  if (raft.leader) {
+    showFact("leader", "", nameOf(raft.leader), won ? `since ${time(new Date(won.ended))}` : "");
+  } else {
+    const isLost = raft.state === "leaderless";
+    showFact("leader", isLost ? "bad" : "warn", isLost ? "none" : "silent", raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "");
+  }
+  showFact("term", "", known(raft.term, count), "");
+  showFact("commit", "", known(raft.commit, count), raft.commit ? `${rate(raft.commitsPerSecond)} entries/s` : "");
+  const { connected, voters, needed, tolerates, assumed } = raft.quorum;
+  const spare = tolerates < 0 ? `needs ${needed}` : tolerates === 0 ? "tolerates no failure" : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
+  const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";
+  showFact("quorum", state, `${connected} of ${voters}`, assumed ? `${spare}, if all members vote` : spare);
+}
+
+function followerState({ responding, match, lagSeconds }) {
+  if (!responding) {
+    return ["bad", "no response"];
+  }
+  if (match === undefined) {
+    return ["warn", "probed"];
+  }
+  return lagSeconds >= 1 ? ["warn", "behind"] : ["good", "up to date"];
+}
+
+function showFollowers({ raft, nameOf }) {
+  $("followers").hidden = !raft.leader || raft.followers.length === 0;
+  const columns = [
+    { title: "Member", show: text((each) => nameOf(each.member)) },
+    { title: "State", show: stated(followerState) },
+    { title: "Match index", show: text((each) => known(each.match, count)), isNumber: true, isLeftOut: narrow.matches },
+    { title: "Lag, entries", show: text((each) => known(each.lagEntries, count)), isNumber: true },
+    { title: "Lag, time", show: text((each) => known(each.lagSeconds, span)), isNumber: true },
+  ];
+  const rows = [...raft.followers].sort((a, b) => nameOf(a.member).localeCompare(nameOf(b.member), "en", { numeric: true }));
+  showTable($("followers").querySelector("table"), columns, rows, (each) => each.member);
+}
+
+function outcome(election, name) {
+  const { winner, term, campaigns, started, ended } = election;
+  if (election.outcome === "open") {
+    return ["bad", `No winner yet, after ${plural(campaigns, "1 campaign", "# campaigns")}`];
+  }
+  if (election.outcome === "failed") {
+    return ["warn", `${name(winner)} stayed leader in term ${count(term)}`];
+  }
+  const took = campaigns > 0 ? ` in ${span((Date.parse(ended) - Date.parse(started)) / 1000)}` : "";
+  const many = campaigns > election.rounds.length ? `, after ${count(campaigns)} campaigns` : "";
+  return ["good", `${name(winner)} won term ${count(term)}${took}${many}`];
+}
+
+function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
+  if (!initiator) {
+    return "No request for a vote passed here.";
+  }
+  if (transfer) {
+    return `${name(initiator)} started it, because the leader handed over.`;
+  }
+  if (initiator === previousLeader) {
+    return `${name(initiator)} started it, after it had stepped down.`;
+  }
+  const silence = previousLeader ? `, ${span(silentSeconds)} after the last message of ${name(previousLeader)}` : "";
+  return `${name(initiator)} started it${silence}.`;
+}
+
+function votes({ candidate, term, preVote, granted, rejected, unanswered }, name) {
+  const answers = [[granted, "yes"], [rejected, "no"], [unanswered, "no response"]]
+    .filter(([voters]) => voters.length > 0)
+    .map(([voters, word]) => `${word} from ${list(voters.map(name))}`);
+  return `${preVote ? "Pre-vote" : "Vote"} for ${name(candidate)} in term ${count(term)}: ${answers.join("; ")}.`;
+}
+
+/** One phrase for each kind of change, with the time of its last. */
+function linksBefore({ before, started }, name) {
+  const phrases = [...new Set(before.map((each) => each.change))].map((change) => {
+    const same = before.filter((each) => each.change === change);
+    const ends = [...new Set(same.map((each) => [name(each.from), name(each.to)].sort().join(" ↔ ")))];
+    const earlier = span((Date.parse(started) - Date.parse(same.at(-1).time)) / 1000);
+    return `${list(ends)} ${{ down: "went down", up: "came up", slow: "became slow" }[change]} ${earlier} before`;
+  });
+  return phrases.length > 0 ? `Links: ${phrases.join("; ")}.` : "No link had changed.";
+}
+
+function showElections({ raft, nameOf }) {
+  $("elections").hidden = raft.state === "unknown" && !raft.groups;
+  const make = ({ started }) =>
+    element(
+      "li",
+      {},
+      element("time", { datetime: started }, time(new Date(started))),
+      element("span", { class: "mark", "aria-hidden": "true" }),
+      element("div", {}, element("b"), element("small")),
+    );
+  children($("elections").querySelector("ol"), raft.elections, (each) => `${each.group} ${each.started}`, make, (row, each) => {
+    const [state, words] = outcome(each, nameOf);
+    mark(row, "data-state", state);
+    write(row.querySelector("b"), raft.groups ? `Group ${each.group}: ${words}` : words);
+    const details = [cause(each, nameOf), linksBefore(each, nameOf), ...each.rounds.map((round) => votes(round, nameOf))];
+    write(row.querySelector("small"), details.join("\n"));
+  });
+}
+
+function showList(id, columns, rows, keyOf) {
+  $(id).hidden = rows.length === 0;
+  showTable($(id).querySelector("table"), columns, rows, keyOf);
+}
+
+function showGroups({ raft: { groups }, members, nameOf }) {
+  $("groups").hidden = !groups;
+  if (!groups) {
+    return;
+  }
+  const { led, quiet, leaderless } = groups.states;
+  const parts = [`${count(led)} with a leader`, `${count(leaderless)} without`, quiet > 0 && `${count(quiet)} quiet`];
+  parts.push(groups.untrackedMessages > 0 && `${count(groups.untrackedMessages)} messages of further groups were not observed`);
+  write($("groups-title"), plural(led + quiet + leaderless, "1 group", "# groups"));
+  write($("groups-facts"), parts.filter(Boolean).join(" · "));
+  const share = (cell, { id, name }) => {
+    if (!cell.firstChild) {
+      cell.append(element("progress"), element("b"));
+    }
+    mark(cell.firstChild, "aria-label", `Groups that ${name} leads`);
+    cell.firstChild.max = Math.max(1, led);
+    cell.firstChild.value = groups.leaders[id] ?? 0;
+    write(cell.lastChild, count(groups.leaders[id] ?? 0));
+  };
+  const group = { title: "Group", show: text((each) => each.group) };
+  const number = (title, of) => ({ title, show: text(of), isNumber: true });
+  showList("leaders", [{ title: "Member", show: text((each) => each.name) }, { title: "Leads", show: share, isNumber: true }], members, (each) => each.id);
+  showList(
+    "leaderless",
+    [group, { title: "Last leader", show: text((each) => known(each.lastLeader, nameOf)) }, number("For", (each) => span(each.silentSeconds))],
+    groups.withoutLeader,
+    (each) => each.group,
+  );
+  showList(
+    "lagging",
+    [group, { title: "Member", show: text((each) => nameOf(each.member)) }, number("Entries", (each) => count(each.lagEntries)), number("Time", (each) => span(each.lagSeconds))],
+    groups.mostLag,
+    (each) => `${each.group} ${each.member}`,
+  );
+}
+
+export function showRaft(cluster) {
+  showFacts(cluster);
+  showFollowers(cluster);
+  showElections(cluster);
+  showGroups(cluster);
+}
