@@ -26,6 +26,7 @@ import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
+import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -34,7 +35,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,19 +42,13 @@ import org.slf4j.LoggerFactory;
 public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
-    /**
-     * Enough for the selectors and acceptors of a dozen frontends, and for handling requests. No thread waits for a
-     * member.
-     */
-    private static final int MAX_THREADS = 400;
-
     /** The metrics whose history the dashboard shows. */
     private static final Set<String> SHOWN =
             Set.of("rafthttp_relay_sent_messages", "rafthttp_queued_messages", "rafthttp_round_trip_seconds");
 
     private final RelayOptions options;
     private final Folders folders;
-    private final QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS);
+    private final RelayThreads threads = new RelayThreads();
     private final PrometheusMetrics metrics = new PrometheusMetrics();
     private final EventLog log = new EventLog();
     private final SafetyWatch safety;
@@ -87,8 +81,6 @@ public final class Relay implements Service {
                 metrics::of,
                 new Tap(watch.andThen(safety::saw)),
                 new RaftObserver(options.topology().local()));
-        threads.setName("relay");
-        threads.setDaemon(true);
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         proxies = new MemberProxies(
                 options.topology(),
@@ -119,7 +111,8 @@ public final class Relay implements Service {
                 metricsApi,
                 health,
                 Json.version(MemberProxy.config(
-                        options.members().get(0), options.topology(), options.shutdownGrace(), options.limits())));
+                                options.members().get(0), options.topology(), options.shutdownGrace(), options.limits())
+                        .build()));
         api = new ApiServer(
                 options.listenNode(),
                 options.token(),
@@ -169,11 +162,7 @@ public final class Relay implements Service {
     @Override
     public void start() {
         api.bind();
-        try {
-            threads.start();
-        } catch (Exception e) {
-            throw new IllegalStateException("the relay's threads cannot be started", e);
-        }
+        threads.start();
         membership.start();
         history.start();
         health.start();
@@ -242,11 +231,7 @@ public final class Relay implements Service {
         api.close();
         faults.ifPresent(FaultInjector::close);
         proxies.close();
-        try {
-            threads.stop();
-        } catch (Exception e) {
-            LOG.warn("the relay's threads did not end cleanly", e);
-        }
+        threads.close();
         folders.close();
     }
 

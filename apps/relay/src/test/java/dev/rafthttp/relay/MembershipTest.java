@@ -12,6 +12,7 @@ import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +39,7 @@ class MembershipTest {
             options.topology(),
             new Traffic(),
             new EventLog(),
-            new QueuedThreadPool(),
+            new RelayThreads(),
             Duration.ofSeconds(2),
             Limits.OF_JVM,
             Optional.empty(),

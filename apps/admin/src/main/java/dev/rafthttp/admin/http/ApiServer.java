@@ -42,6 +42,9 @@ public final class ApiServer implements AutoCloseable {
     /** An acceptor, a selector, and a few to work. */
     private static final int THREADS = 16;
 
+    /** While nobody asks: the selector, and one to work. */
+    private static final int MIN_THREADS = 2;
+
     /** As much as Jetty's buffer pool keeps; a larger buffer would be allocated, and zeroed, for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
@@ -127,7 +130,7 @@ public final class ApiServer implements AutoCloseable {
             URI listen, Handler api, Duration lastBytes, Optional<PeerTls> tls, int connections, Runnable errors) {
         this.listen = listen;
         this.lastBytes = lastBytes;
-        QueuedThreadPool threads = new QueuedThreadPool(THREADS);
+        QueuedThreadPool threads = new QueuedThreadPool(THREADS, MIN_THREADS);
         threads.setName("api");
         threads.setDaemon(true);
         jetty = new Server(threads);

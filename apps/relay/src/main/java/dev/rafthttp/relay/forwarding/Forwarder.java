@@ -17,6 +17,7 @@ import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.relay.threads.RelayThreads;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -43,8 +44,6 @@ import org.eclipse.jetty.proxy.ProxyHandler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,7 +86,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
-    private final QueuedThreadPool threads;
+    private final RelayThreads threads;
     private final String relay;
     private final PostInspector posts;
     private final PeerRegistry senders;
@@ -121,7 +120,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             PeerPaths paths,
             Supplier<ClusterCheck> cluster,
             int maxAnonymous,
-            QueuedThreadPool threads,
+            RelayThreads threads,
             String relay,
             PostInspector posts,
             PeerRegistry senders,
@@ -153,7 +152,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
     protected HttpClient newHttpClient() {
         ClientConnector connector = connections.getClientConnector();
         connector.setSelectors(1);
-        connector.setExecutor(threads);
+        connector.setExecutor(threads.pool());
         connector.setConnectTimeout(CONNECT_TIMEOUT);
         connector.setIdleTimeout(uplink.isPresent() ? UPLINK_UNUSED_TIMEOUT : UNUSED_TIMEOUT);
         return new AnyHostClient(connections);
@@ -162,10 +161,10 @@ public final class Forwarder extends ProxyHandler.Reverse {
     @Override
     protected void configureHttpClient(HttpClient http) {
         super.configureHttpClient(http);
-        http.setExecutor(threads);
-        Scheduler scheduler = new ScheduledExecutorScheduler("relay-client", true);
+        http.setExecutor(threads.pool());
+        Scheduler scheduler = threads.newJettyScheduler();
         http.setScheduler(scheduler);
-        http.setSocketAddressResolver(new PeerAddresses(threads, scheduler, CONNECT_TIMEOUT));
+        http.setSocketAddressResolver(new PeerAddresses(threads.pool(), scheduler, CONNECT_TIMEOUT));
         http.setConnectTimeout(CONNECT_TIMEOUT.toMillis());
         http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
         http.setUserAgentField(null);

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.relay.forwarding.Forwarder;
+import dev.rafthttp.relay.threads.RelayThreads;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -28,7 +29,6 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,13 +56,13 @@ final class Frontend implements AutoCloseable {
      * @param access limits for the connections of members and unauthenticated clients
      */
     Frontend(
-            QueuedThreadPool threads,
+            RelayThreads threads,
             Predicate<Request> mayBeMember,
             Handler handler,
             Duration grace,
             Optional<TlsReloader> tls,
             AccessLimits access) {
-        jetty = new Server(threads);
+        jetty = new Server(threads.pool(), threads.newJettyScheduler(), null);
         // Jetty's own timeout would also wait for unused connections.
         jetty.setStopTimeout(0);
         this.requests = new GracefulHandler(handler);

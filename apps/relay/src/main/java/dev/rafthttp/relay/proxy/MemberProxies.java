@@ -24,6 +24,7 @@ import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.faults.RelayFaults;
 import dev.rafthttp.relay.forwarding.Uplink;
 import dev.rafthttp.relay.forwarding.WireTypes;
+import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -49,7 +50,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,7 +63,7 @@ public final class MemberProxies implements AutoCloseable {
 
     private final Topology topology;
     private final Traffic traffic;
-    private final QueuedThreadPool threads;
+    private final RelayThreads threads;
 
     /** One budget for all member proxies, because they share a heap. */
     private final MemoryBudget received;
@@ -93,7 +93,7 @@ public final class MemberProxies implements AutoCloseable {
             Topology topology,
             Traffic traffic,
             EventLog log,
-            QueuedThreadPool threads,
+            RelayThreads threads,
             Duration grace,
             Limits limits,
             Optional<FaultInjector> faults,
@@ -254,7 +254,7 @@ public final class MemberProxies implements AutoCloseable {
     /** The threads for which traffic waits, by a description. Takes no lock. */
     public Map<String, Executor> threads() {
         Map<String, Executor> all = new LinkedHashMap<>();
-        all.put("thread pool", threads);
+        all.put("thread pool", threads.pool());
         all.put("timer", task -> schedule(Duration.ZERO, task));
         proxies.forEach((id, proxy) ->
                 proxy.threads().forEach((name, thread) -> all.put(name + " of the proxy of member " + id, thread)));

@@ -22,6 +22,7 @@ import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.PostInspector;
 import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.relay.forwarding.Uplink;
+import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -41,7 +42,6 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
  * Acts as one member towards the others: a transport for streams and uploads and a forwarder for all other requests, behind one
@@ -93,7 +93,7 @@ public final class MemberProxy implements AutoCloseable {
             Snapshots snapshots,
             Couplings couplings,
             RelayEvents events,
-            QueuedThreadPool threads,
+            RelayThreads threads,
             String relay,
             Duration grace,
             Limits limits,
@@ -101,7 +101,10 @@ public final class MemberProxy implements AutoCloseable {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
-        TransportConfig config = config(member, topology, grace, limits);
+        TransportConfig config = config(member, topology, grace, limits)
+                .executor(threads.pool())
+                .scheduler(threads.timer())
+                .build();
         this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
         ListeningTransport.Builder builder = ListeningTransport.builder(config, callback)
                 .listeners(traffic.streamsOf(member.id()))
@@ -184,7 +187,7 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** The configuration of the transport that proxies a member. */
-    public static TransportConfig config(RelayMember member, Topology topology, Duration grace, Limits limits) {
+    public static TransportConfig.Builder config(RelayMember member, Topology topology, Duration grace, Limits limits) {
         TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
                 .serverVersion(Couplings.UNTOLD)
@@ -197,7 +200,7 @@ public final class MemberProxy implements AutoCloseable {
         }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
         topology.forwardProxyFrom(member.id()).ifPresent(config::forwardProxy);
-        return config.build();
+        return config;
     }
 
     /** Puts a check of the senders' certificates before posts, if senders must have one. */

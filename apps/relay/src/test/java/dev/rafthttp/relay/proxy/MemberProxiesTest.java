@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.testkit.FreeUrls;
 import java.net.InetAddress;
@@ -20,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class MemberProxiesTest {
     private static final Error FAILURE = new OutOfMemoryError("of this test");
 
-    private final QueuedThreadPool threads = new QueuedThreadPool();
+    private final RelayThreads threads = new RelayThreads();
     private final URI frontend = FreeUrls.next();
     private final RelayMember member = Relays.member(Relays.A, frontend, FreeUrls.next());
 
@@ -56,7 +56,7 @@ class MemberProxiesTest {
 
     @AfterEach
     void stopThreads() throws Exception {
-        threads.stop();
+        threads.close();
     }
 
     private MemberProxies proxies() {
