@@ -92,7 +92,7 @@ public final class Main {
                                 new EstimateCommand(errors, out, err),
                                 new ReplayCommand(errors, out, err, stop))),
                 new DecodeCommand(errors, System.in, out, err),
-                new VerifyNodeCommand(errors, out, stop),
+                new VerifyNodeCommand(errors, out, err, stop),
                 new MemberIdCommand(errors, out));
     }
 }

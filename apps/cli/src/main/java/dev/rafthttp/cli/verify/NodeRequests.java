@@ -91,6 +91,11 @@ final class NodeRequests extends Awaited {
         return counts.getOrDefault(kind, 0);
     }
 
+    /** Whether the node has made any request. */
+    synchronized boolean hasBegun() {
+        return counts.values().stream().anyMatch(count -> count > 0);
+    }
+
     /** Whether the node asked for the status before its first message. */
     synchronized boolean isKnownBeforeSending() {
         return isKnownBeforeSending;

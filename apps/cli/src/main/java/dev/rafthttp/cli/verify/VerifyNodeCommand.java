@@ -62,6 +62,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
 
     private final ValidationErrors errors;
     private final PrintStream out;
+    private final PrintStream err;
     private final CountDownLatch stop;
 
     @Mixin
@@ -93,11 +94,14 @@ public final class VerifyNodeCommand implements Callable<Integer> {
 
     /**
      * @param errors the errors found so far
+     * @param out gets the verdicts
+     * @param err gets what the command is waiting for
      * @param stop ends the command when it reaches 0
      */
-    public VerifyNodeCommand(ValidationErrors errors, PrintStream out, CountDownLatch stop) {
+    public VerifyNodeCommand(ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
         this.errors = errors;
         this.out = out;
+        this.err = err;
         this.stop = stop;
     }
 
@@ -180,16 +184,32 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         return Set.of("debug", "trace").contains(logs.level()) ? logs : new Logs(logs.json(), "off");
     }
 
-    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
-        out.println("Waiting for the node of member " + options.names().shown(options.member()) + " at "
-                + options.listenNode());
-        if (!fixture.raft().fallSilent(UNTIL_THE_NODE_COMES)) {
-            throw new CannotRunException(
-                    "no node has asked its peers for votes within " + UNTIL_THE_NODE_COMES.toMinutes() + " minutes: is "
-                            + options.listenNode() + " the sidecar that it uses?");
+    private void waiting(String rule, String what) {
+        err.printf("%-8s  %-11s  for %s%n", "waiting", rule, what);
+    }
+
+    private void awaitNode(NodeFixture fixture, SidecarOptions options) throws InterruptedException {
+        String within = " within " + UNTIL_THE_NODE_COMES.toMinutes() + " minutes";
+        waiting(
+                "",
+                "a request of the node of member " + options.names().shown(options.member()) + " at "
+                        + options.listenNode() + ": start it");
+        if (!fixture.requests().await(UNTIL_THE_NODE_COMES, fixture.requests()::hasBegun)) {
+            throw new CannotRunException("no node has made a request" + within + ": is " + options.listenNode()
+                    + " the sidecar that it uses?");
         }
+        waiting("", "the node to ask its silent peers for votes");
+        if (!fixture.raft().fallSilent(UNTIL_THE_NODE_COMES)) {
+            throw new CannotRunException("the node has not asked its peers for votes" + within
+                    + ": is it a voter, and does it have the same member IDs as this command?");
+        }
+    }
+
+    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
+        awaitNode(fixture, options);
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         for (Rule rule : chosen) {
+            waiting(rule.toString(), rule.awaited());
             Verdict verdict = rule.tryOn(fixture);
             counts.merge(verdict.kind(), 1, Integer::sum);
             out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.seen());

@@ -55,7 +55,13 @@ class NodeRulesIT {
             assertThat(verification.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
             assertThat(verification.output())
-                    .contains("right     order", "right     reconnect", "right     removal", ", 0 wrong,");
+                    .contains(
+                            "for the node to ask its silent peers for votes",
+                            "waiting   order",
+                            "right     order",
+                            "right     reconnect",
+                            "right     removal",
+                            ", 0 wrong,");
         }
     }
 
