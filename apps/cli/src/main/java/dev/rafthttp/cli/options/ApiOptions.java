@@ -35,8 +35,9 @@ public class ApiOptions {
             names = LISTEN_NODE,
             paramLabel = "URL",
             defaultValue = "http://127.0.0.1:2381",
-            description = "where the HTTP API listens: http(s)://HOST:PORT, which must be on loopback without"
-                    + " --node-token-file, or unix:/PATH (default http://127.0.0.1:2381)")
+            description =
+                    "where the HTTP API listens (default http://127.0.0.1:2381): http(s)://HOST:PORT, which must be on loopback without"
+                            + " --node-token-file, or unix:/PATH")
     public String listenNode = "";
 
     @Option(

@@ -49,6 +49,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
         Shutdown.allow(service.grace());
         try (service) {
             service.start();
+            Systemd.notifyReady();
             stop.await();
             LOG.info("told to stop; requests and messages in progress may take {} to finish", service.grace());
         }

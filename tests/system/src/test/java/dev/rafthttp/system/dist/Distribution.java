@@ -5,6 +5,8 @@ import dev.rafthttp.testkit.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The archive that the build has made. */
 public final class Distribution {
@@ -19,5 +21,16 @@ public final class Distribution {
         Path unpacked = Files.createDirectory(folder.resolve("unpacked"));
         Command.of("tar", "-xzf", ARCHIVE, "-C", unpacked).check();
         return unpacked.resolve("rafthttp-" + VERSION);
+    }
+
+    /** A command with the launcher's own options for the JVM. It writes only beside the unpacked folder. */
+    static Command rafthttp(Path home, List<String> arguments) {
+        return Command.of(Stream.concat(Stream.of(home.resolve("bin/rafthttp")), arguments.stream())
+                        .toList())
+                .in(home.getParent())
+                .withoutInheritedEnv()
+                .env("PATH", System.getenv("PATH"))
+                .env("JAVA_HOME", System.getProperty("java.home"))
+                .env("CACHE_DIRECTORY", home.resolveSibling("cache"));
     }
 }

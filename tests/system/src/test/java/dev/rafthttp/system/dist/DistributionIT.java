@@ -68,7 +68,8 @@ class DistributionIT {
             assertThat(top).containsExactly(home);
             assertThat(files)
                     .extracting(file -> file.getFileName().toString())
-                    .containsExactlyInAnyOrder("bin", "lib", "licenses", "LICENSE", "README.md", "raft.proto");
+                    .containsExactlyInAnyOrder(
+                            "bin", "lib", "licenses", "systemd", "LICENSE", "README.md", "raft.proto");
         }
         assertThat(home.resolve("bin/rafthttp")).isExecutable();
     }

@@ -1,0 +1,158 @@
+package dev.rafthttp.system.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The memory of two sidecars and a relay between them, as the launcher starts them, under the load of a small cluster. */
+@Tag("service")
+class ResidentMemoryIT {
+    private static final int MESSAGES_PER_SECOND = 300;
+    private static final int MINUTES = 10;
+    private static final ByteString DATA = ByteString.copyFrom(new byte[1_500]);
+    private static final int MAX_MIB = 150;
+
+    /** From the first half to the last minutes. A leak of 200 bytes per message would be more. */
+    private static final int MAX_GROWTH_MIB = 10;
+
+    private final List<URI> urls = Stream.generate(FreeUrls::next).limit(7).toList();
+    private final Map<String, ChildProcess> processes = new LinkedHashMap<>();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final AtomicLong sent = new AtomicLong();
+    private final AtomicLong received = new AtomicLong();
+
+    @TempDir
+    private Path folder;
+
+    @AfterEach
+    void stop() {
+        timer.shutdownNow();
+        processes.values().forEach(ChildProcess::close);
+    }
+
+    @Test
+    @Timeout(value = 2 * MINUTES, unit = TimeUnit.MINUTES)
+    void shouldStaySmallAndFlatWhenMessagesPassForTenMinutes() throws Exception {
+        Path home = Distribution.unpack(folder);
+        start(
+                home,
+                "relay",
+                urls.get(6),
+                "relay",
+                "--member-ids=a=1,b=2",
+                "--initial-cluster=a=" + urls.get(0) + ",b=" + urls.get(1),
+                "--targets=a=" + urls.get(2) + ",b=" + urls.get(3));
+        for (int id = 1; id <= 2; id++) {
+            start(
+                    home,
+                    "sidecar " + id,
+                    urls.get(3 + id),
+                    "sidecar",
+                    "--member-id=" + id,
+                    "--peer=1=" + urls.get(0),
+                    "--peer=2=" + urls.get(1),
+                    "--peer-dialect=etcd",
+                    "--listen-peer-urls=" + urls.get(1 + id));
+        }
+        Map<String, List<Long>> mib = new LinkedHashMap<>();
+        try (SidecarClient leader = node(1);
+                SidecarClient follower = node(2)) {
+            leader.start();
+            follower.start();
+            ScheduledFuture<?> load = timer.scheduleAtFixedRate(
+                    () -> leader.send(append(sent.incrementAndGet())),
+                    0,
+                    1_000_000 / MESSAGES_PER_SECOND,
+                    TimeUnit.MICROSECONDS);
+            for (long minute = 1; minute <= MINUTES; minute++) {
+                long messages = minute * 60 * MESSAGES_PER_SECOND;
+                await().atMost(Duration.ofMinutes(3)).until(() -> received.get() >= messages);
+                for (String name : processes.keySet()) {
+                    mib.computeIfAbsent(name, any -> new ArrayList<>()).add(mib(name, "VmRSS"));
+                }
+            }
+            load.cancel(false);
+        }
+
+        for (String name : processes.keySet()) {
+            List<Long> each = mib.get(name);
+            long peak = mib(name, "VmHWM");
+            System.out.println(name + ": at most " + peak + " MiB, and after each minute " + each);
+            assertThat(peak).as("the peak of %s, in MiB", name).isLessThanOrEqualTo(MAX_MIB);
+            // The JIT compiler takes some MiB for seconds, so single samples say little.
+            assertThat(Collections.min(each.subList(7, MINUTES)) - Collections.max(each.subList(2, 5)))
+                    .as("the growth of %s: %s", name, each)
+                    .isLessThanOrEqualTo(MAX_GROWTH_MIB);
+        }
+    }
+
+    private void start(Path home, String name, URI api, String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--cluster-id=1", "--listen-node=" + api));
+        ChildProcess process = Distribution.rafthttp(home, all).start(folder.resolve(name + ".log"));
+        processes.put(name, process);
+        process.awaitHealthy(api);
+    }
+
+    private SidecarClient node(int id) {
+        RaftCallback counting = message -> {
+            received.incrementAndGet();
+            return RaftCallback.TAKEN;
+        };
+        return SidecarClient.builder(urls.get(3 + id), new MemberId(id), new ClusterId(1), counting)
+                .build();
+    }
+
+    private static Message append(long index) {
+        return Message.newBuilder()
+                .setType(MessageType.MsgApp)
+                .setFrom(1)
+                .setTo(2)
+                .setTerm(1)
+                .setLogTerm(1)
+                .setIndex(index - 1)
+                .addEntries(Entry.newBuilder().setTerm(1).setIndex(index).setData(DATA))
+                .build();
+    }
+
+    /** A field of the process' status, which Linux gives in KiB. */
+    private long mib(String name, String field) throws IOException {
+        return Files.readAllLines(Path.of("/proc/" + processes.get(name).pid() + "/status")).stream()
+                        .filter(line -> line.startsWith(field + ":"))
+                        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                        .findFirst()
+                        .orElseThrow()
+                >> 10;
+    }
+}
