@@ -9,6 +9,7 @@ import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
+import dev.rafthttp.cli.status.StatusCommand;
 import dev.rafthttp.cli.tap.TapCommand;
 import dev.rafthttp.cli.trace.CheckCommand;
 import dev.rafthttp.cli.trace.EstimateCommand;
@@ -82,6 +83,7 @@ public final class Main {
         return List.of(
                 new SidecarCommand(errors, stop),
                 new RelayCommand(errors, out, err, stop),
+                new StatusCommand(errors, out),
                 new TapCommand(errors, out, stop),
                 new CommandGroup(
                         "trace",

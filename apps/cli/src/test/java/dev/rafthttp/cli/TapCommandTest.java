@@ -3,11 +3,13 @@ package dev.rafthttp.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.StandardProtocolFamily;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -26,11 +28,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code rafthttp tap} of a running {@code rafthttp sidecar}, which listens at a Unix socket and wants a token. */
+/** {@code rafthttp tap} and {@code status} of a running {@code rafthttp sidecar}, which listens at a Unix socket and wants a token. */
 class TapCommandTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
-    private static final String MESSAGE = "{\"type\":\"MsgHeartbeat\",\"from\":\"10\",\"to\":\"11\",\"term\":\"7\"}";
+    private static final URI PEER = URI.create("http://127.0.0.1:9");
 
+    private final URI own = FreeUrls.next();
+    private final String message =
+            "{\"type\":\"MsgHeartbeat\",\"from\":\"%s\",\"to\":\"%s\",\"term\":\"7\"}".formatted(id(own), id(PEER));
     private final List<CountDownLatch> stops = new ArrayList<>();
     private final List<CompletableFuture<Integer>> commands = new ArrayList<>();
 
@@ -65,6 +70,11 @@ class TapCommandTest {
         return new Running(status, out, err);
     }
 
+    private static String id(URI url) {
+        return Long.toUnsignedString(
+                ClusterIdentity.memberId(List.of(url), "etcd-cluster").value());
+    }
+
     private static PrintStream print(ByteArrayOutputStream bytes) {
         return new PrintStream(bytes, true, StandardCharsets.UTF_8);
     }
@@ -77,10 +87,8 @@ class TapCommandTest {
         run(
                 sidecarStop,
                 "sidecar",
-                "--member-id=a",
-                "--cluster-id=1",
-                "--peer=a=" + FreeUrls.next(),
-                "--peer=b=http://127.0.0.1:9",
+                "--name=a",
+                "--initial-cluster=a=" + own + ",b=" + PEER,
                 "--listen-node=unix:" + socket,
                 "--node-token-file=" + token,
                 "--snapshot-dir=" + folder.resolve("snapshots"),
@@ -109,8 +117,8 @@ class TapCommandTest {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(socket));
             channel.write(ByteBuffer.wrap(("POST /v1/messages HTTP/1.0\r\nAuthorization: Bearer secret\r\n"
-                            + "Content-Type: application/json\r\nContent-Length: " + MESSAGE.length() + "\r\n\r\n"
-                            + MESSAGE)
+                            + "Content-Type: application/json\r\nContent-Length: " + message.length() + "\r\n\r\n"
+                            + message)
                     .getBytes(StandardCharsets.US_ASCII)));
             ByteBuffer response = ByteBuffer.allocate(1 << 10);
             while (channel.read(response) >= 0) {
@@ -136,6 +144,32 @@ class TapCommandTest {
         stop.countDown();
         assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isZero();
         assertThat(tap.errors()).isEmpty();
+    }
+
+    @Test
+    void shouldListTheNamesWhenAFilterHasAnUnknownOne() throws Exception {
+        Running tap = tap(new CountDownLatch(1), "--from=xyz");
+
+        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
+        assertThat(tap.errors()).contains("--from \"xyz\": expected one of a, b, or a hexadecimal ID");
+    }
+
+    @Test
+    void shouldPrintWhatIsWrongWhenAskedForTheStatus() throws Exception {
+        post();
+
+        Running status = run(
+                new CountDownLatch(1),
+                "status",
+                "--node=unix:" + socket,
+                "--node-token-file=" + token,
+                "--log-level=error");
+
+        assertThat(status.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(3);
+        assertThat(status.text())
+                .contains("No Raft node is attached", "seen by the sidecar of a")
+                .containsPattern("(?m)^term +7$")
+                .containsPattern("(?m)^b +\\p{XDigit}{8,} ");
     }
 
     @Test
@@ -173,17 +207,15 @@ class TapCommandTest {
                 new CountDownLatch(1),
                 "tap",
                 "--node=unix:/" + "x".repeat(102),
-                "--from=xyz",
                 "--type=MsgNone",
                 "--node-token-file=/none");
 
         assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
         assertThat(tap.errors().lines().toList())
-                .hasSize(4)
+                .hasSize(3)
                 .anySatisfy(line -> assertThat(line)
                         .contains("--node \"unix:/" + "x".repeat(102)
                                 + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 102 bytes"))
-                .anySatisfy(line -> assertThat(line).contains("--from \"xyz\""))
                 .anySatisfy(line -> assertThat(line).contains("--type \"MsgNone\""))
                 .anySatisfy(line -> assertThat(line).contains("--node-token-file \"/none\""));
     }

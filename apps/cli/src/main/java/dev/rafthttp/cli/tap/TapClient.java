@@ -1,5 +1,9 @@
 package dev.rafthttp.cli.tap;
 
+import com.google.gson.JsonIOException;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonSyntaxException;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.tls.TrustedCa;
@@ -7,7 +11,9 @@ import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
+import java.io.Reader;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -19,10 +25,12 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests {@link Tap#PATH} from a sidecar or relay. Used by one thread. Any thread may close it, which ends the
+ * Requests the status and {@link Tap#PATH} from a sidecar or relay. Used by one thread. Any thread may close it, which ends the
  * response.
  */
 public final class TapClient implements AutoCloseable {
+    private static final String NO_STATUS = "its /v1/status is not that of a sidecar or relay";
+
     private final URI node;
     private final SidecarHttp http;
     private final Map<String, String> headers;
@@ -43,6 +51,26 @@ public final class TapClient implements AutoCloseable {
         http = new SidecarHttp(node, token, trusted);
         http.start();
         headers = Map.of(HttpHeader.ACCEPT.asString(), json ? "application/json" : "text/plain");
+    }
+
+    /**
+     * The response to {@code GET /v1/status}.
+     *
+     * @throws CannotRunException if there is none, or it is not that of a sidecar or relay
+     */
+    public JsonObject status() throws InterruptedException {
+        try (Reader body = new InputStreamReader(http.get("/v1/status", Map.of()), StandardCharsets.UTF_8)) {
+            if (JsonParser.parseReader(body) instanceof JsonObject status
+                    && status.has("raft")
+                    && (status.has("peers") || status.has("members"))) {
+                return status;
+            }
+            throw new IOException(NO_STATUS);
+        } catch (JsonSyntaxException e) {
+            throw new CannotRunException(node + ": " + NO_STATUS, e);
+        } catch (IOException | JsonIOException e) {
+            throw new CannotRunException(node + ": " + e.getMessage(), e);
+        }
     }
 
     /** Requests only messages with this value. Does nothing if the value is null. */

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.tap;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
@@ -7,7 +8,12 @@ import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.raftpb.MessageType;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -44,10 +50,10 @@ public final class TapCommand implements Callable<Integer> {
     @Mixin
     private TapSource source;
 
-    @Option(names = FROM, paramLabel = "HEX", description = "only messages from this member")
+    @Option(names = FROM, paramLabel = "MEMBER", description = "only messages from this member: its name, or its ID")
     private @Nullable String from;
 
-    @Option(names = TO, paramLabel = "HEX", description = "only messages to this member")
+    @Option(names = TO, paramLabel = "MEMBER", description = "only messages to this member")
     private @Nullable String to;
 
     @Option(names = TYPE, paramLabel = "TYPE", description = "only messages of this type, such as MsgApp")
@@ -69,15 +75,34 @@ public final class TapCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         log.check(errors).apply(new LogNames());
-        Values.memberId(FROM, from, errors);
-        Values.memberId(TO, to, errors);
         Values.parse(TYPE, type, MessageType::valueOf, "a message type of raftpb, such as MsgApp", errors);
         try (TapClient client = source.connect(json, errors)) {
-            client.filter("from", from);
-            client.filter("to", to);
+            MemberNames names = MemberNames.of(client.status());
+            client.filter("from", id(FROM, from, names));
+            client.filter("to", id(TO, to, names));
+            errors.throwIfAny();
             client.filter("type", type);
-            client.read(stop, lines -> TapClient.copy(lines, out));
+            client.read(stop, json ? lines -> TapClient.copy(lines, out) : lines -> print(lines, names));
             return 0;
+        }
+    }
+
+    /** A name wins, because names such as {@code a} are also IDs. */
+    private @Nullable String id(String option, @Nullable String member, MemberNames names) {
+        if (member == null) {
+            return null;
+        }
+        String expected = "one of " + String.join(", ", names.byId().values()) + ", or a hexadecimal ID";
+        return names.idOf(member)
+                .or(() -> Values.parse(option, member, MemberId::parse, expected, errors)
+                        .map(MemberId::toString))
+                .orElse(null);
+    }
+
+    private void print(InputStream lines, MemberNames names) throws IOException {
+        BufferedReader reader = new BufferedReader(new InputStreamReader(lines, StandardCharsets.UTF_8));
+        for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+            out.writeBytes((names.inLine(line) + "\n").getBytes(StandardCharsets.UTF_8));
         }
     }
 }

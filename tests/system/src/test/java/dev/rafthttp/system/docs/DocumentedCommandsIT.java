@@ -72,7 +72,7 @@ class DocumentedCommandsIT {
         try (ChildProcess sidecar = command.start(folder.resolve("sidecar-of-the-archive"))) {
             sidecar.awaitHealthy(node).terminate();
         }
-        for (String other : List.of("relay", "tap")) {
+        for (String other : List.of("relay", "status", "tap")) {
             Files.createLink(archive.resolveSibling(other + ".jsa"), archive);
         }
     }

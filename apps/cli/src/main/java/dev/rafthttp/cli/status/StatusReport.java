@@ -1,0 +1,231 @@
+package dev.rafthttp.cli.status;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import dev.rafthttp.cli.status.Status.Election;
+import dev.rafthttp.cli.status.Status.Follower;
+import dev.rafthttp.cli.status.Status.Lane;
+import dev.rafthttp.cli.status.Status.Peer;
+import dev.rafthttp.cli.status.Status.Quorum;
+import dev.rafthttp.cli.tap.MemberNames;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The status of a sidecar or relay as text for a terminal. What the status does not show is left out. */
+final class StatusReport {
+    /** A follower that is behind for less catches up by itself. The dashboard has the same limit. */
+    private static final int LAG_SECONDS = 5;
+
+    private final Status status;
+    private final Status.Raft raft;
+    private final MemberNames names;
+    private final boolean isRemoved;
+
+    /** @param json the response to {@code GET /v1/status} */
+    StatusReport(JsonObject json) {
+        status = new Gson().fromJson(json, Status.class);
+        raft = status.raft();
+        names = MemberNames.of(json);
+        isRemoved = status.member() != null && json.has("removed");
+    }
+
+    String text() {
+        List<String> problems = problems();
+        List<List<String>> members = new ArrayList<>();
+        members.add(List.of("MEMBER", "ID", "STATE", "MATCH", "LAG", "SENT TO IT", "DROPPED"));
+        names.byId().keySet().stream().sorted(Comparator.comparing(names::of)).forEach(id -> members.add(row(id)));
+        return (problems.isEmpty() ? healthy() : String.join("\n", problems)) + "\n\n" + table(facts()) + "\n"
+                + table(members);
+    }
+
+    private String healthy() {
+        return raft.leader() == null
+                ? "No member is unreachable"
+                : name(raft.leader()) + " leads, and no member is unreachable";
+    }
+
+    /** What is wrong, the most important first. */
+    List<String> problems() {
+        List<String> all = new ArrayList<>();
+        if (isRemoved) {
+            all.add("This member has been removed from the cluster");
+        }
+        if (raft.state().equals("leaderless")) {
+            all.add("No leader for " + seconds(raft.silentSeconds()));
+        }
+        if (raft.quorum() != null && raft.quorum().tolerates() < 0) {
+            all.add("No quorum");
+        }
+        if (raft.groups() != null && raft.groups().states().getOrDefault("leaderless", 0) > 0) {
+            all.add("Groups without a leader: " + raft.groups().states().get("leaderless"));
+        }
+        each(status.unrouted()).forEach(it -> all.add(it.name() + " has no route: " + it.reason() + "\n  " + it.fix()));
+        raft.unreachable().forEach(id -> all.add(name(id) + " is unreachable"));
+        names.byId().keySet().stream().filter(this::isMute).forEach(id -> all.add(name(id) + " does not respond"));
+        Stream.concat(
+                        raft.followers().stream(),
+                        each(raft.groups() == null ? null : raft.groups().mostLag()))
+                .filter(it -> it.lagSeconds() >= LAG_SECONDS)
+                .max(Comparator.comparingDouble(Follower::lagSeconds))
+                .ifPresent(worst -> all.add(name(worst.member()) + " is behind by " + lag(worst)));
+        Stream.concat(each(status.peers()), each(status.proxies()).flatMap(proxy -> proxy.peers().stream()))
+                .filter(peer -> peer.link() != null && peer.link().slow())
+                .map(Peer::id)
+                .distinct()
+                .forEach(id -> all.add("The link to " + name(id) + " is slow"));
+        if (status.node() != null && !status.node().attached()) {
+            all.add("No Raft node is attached to this sidecar");
+        }
+        if (raft.state().equals("quiet") && raft.groups() == null) {
+            all.add("No message from a leader for " + seconds(raft.silentSeconds()));
+        }
+        return all;
+    }
+
+    private List<List<String>> facts() {
+        Map<String, String> facts = new LinkedHashMap<>();
+        facts.put("cluster", status.cluster() + ", seen by " + observer());
+        facts.put(
+                "leader",
+                raft.leader() != null ? name(raft.leader()) : raft.state().equals("leaderless") ? "none" : "not known");
+        if (raft.term() != null) {
+            facts.put("term", raft.term().toString());
+        }
+        if (raft.commit() != null) {
+            facts.put("commit", raft.commit() + ", " + Math.round(raft.commitsPerSecond()) + " entries/s");
+        }
+        if (raft.quorum() != null) {
+            facts.put("quorum", quorum(raft.quorum()));
+        }
+        if (raft.groups() != null) {
+            facts.put(
+                    "groups",
+                    raft.groups().states().entrySet().stream()
+                            .map(state -> state.getValue() + " " + state.getKey())
+                            .collect(Collectors.joining(", ")));
+        }
+        raft.elections().stream().findFirst().ifPresent(last -> facts.put("election", election(last)));
+        return facts.entrySet().stream()
+                .map(fact -> List.of(fact.getKey(), fact.getValue()))
+                .toList();
+    }
+
+    private String observer() {
+        if (status.member() != null) {
+            return "the sidecar of " + name(status.member());
+        }
+        return status.local() == null
+                ? "the relay in front of all members"
+                : "the relay beside " + name(status.local());
+    }
+
+    private static String quorum(Quorum quorum) {
+        return quorum.connected() + " of " + quorum.voters() + " voters connected, " + quorum.needed() + " needed"
+                + (quorum.tolerates() < 0 ? "" : ", " + quorum.tolerates() + " more may fail")
+                + (quorum.assumed() ? ", if all members vote" : "");
+    }
+
+    private String election(Election last) {
+        String outcome = switch (last.outcome()) {
+            case "open" -> "no winner yet, campaigns: " + last.campaigns();
+            case "won" -> name(last.winner()) + " won term " + last.term();
+            default -> name(last.winner()) + " stayed leader";
+        };
+        return last.started().replaceFirst("\\.\\d+", "")
+                + (last.initiator() == null ? "" : ", started by " + name(last.initiator())) + ": " + outcome;
+    }
+
+    private List<String> row(String id) {
+        Optional<Follower> follower = follower(id).filter(it -> it.match() != null);
+        List<Lane> traffic = trafficTo(id).toList();
+        return List.of(
+                name(id),
+                id,
+                state(id),
+                follower.map(it -> String.valueOf(it.match())).orElse("-"),
+                follower.map(StatusReport::lag).orElse("-"),
+                traffic.isEmpty()
+                        ? "-"
+                        : Long.toString(traffic.stream().mapToLong(Lane::sent).sum()),
+                traffic.isEmpty()
+                        ? "-"
+                        : Long.toString(traffic.stream()
+                                .flatMap(lane -> lane.dropped().values().stream())
+                                .mapToLong(count -> count)
+                                .sum()));
+    }
+
+    private Stream<Lane> trafficTo(String id) {
+        return Stream.concat(
+                each(status.peers())
+                        .filter(peer -> peer.id().equals(id))
+                        .flatMap(peer -> peer.lanes().values().stream()),
+                each(status.directions())
+                        .filter(direction -> direction.to().equals(id))
+                        .flatMap(direction -> direction.types().values().stream())
+                        .map(type -> new Lane(type.out(), type.dropped())));
+    }
+
+    private String state(String id) {
+        if (raft.unreachable().contains(id)) {
+            return "unreachable";
+        }
+        if (id.equals(raft.leader())) {
+            return "leader";
+        }
+        return isMute(id) ? "no response" : follower(id).isPresent() ? "follower" : "-";
+    }
+
+    /** Whether a follower can be reached, but leaves the leader without responses. */
+    private boolean isMute(String id) {
+        return !raft.unreachable().contains(id)
+                && follower(id).filter(it -> !it.responding()).isPresent();
+    }
+
+    private Optional<Follower> follower(String id) {
+        return raft.followers().stream()
+                .filter(it -> raft.leader() != null && it.member().equals(id))
+                .findFirst();
+    }
+
+    private String name(@Nullable String id) {
+        return names.of(Objects.requireNonNullElse(id, "?"));
+    }
+
+    private static String lag(Follower follower) {
+        return follower.lagEntries() == 0 ? "0" : follower.lagEntries() + " entries, " + seconds(follower.lagSeconds());
+    }
+
+    private static String seconds(double seconds) {
+        return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
+    }
+
+    private static <T> Stream<T> each(@Nullable List<T> list) {
+        return list == null ? Stream.empty() : list.stream();
+    }
+
+    private static String table(List<List<String>> rows) {
+        StringBuilder format = new StringBuilder();
+        for (int i = 0; i < rows.get(0).size() - 1; i++) {
+            int column = i;
+            format.append("%-")
+                    .append(rows.stream()
+                            .mapToInt(row -> row.get(column).length())
+                            .max()
+                            .orElseThrow())
+                    .append("s  ");
+        }
+        return rows.stream()
+                .map(row -> (format + "%s\n").formatted(row.toArray()))
+                .collect(Collectors.joining());
+    }
+}

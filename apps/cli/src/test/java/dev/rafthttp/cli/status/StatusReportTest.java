@@ -1,0 +1,66 @@
+package dev.rafthttp.cli.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import org.junit.jupiter.api.Test;
+
+/** The text for the status of a relay. {@code TapCommandTest} asks a real sidecar, and the relay's page a real relay. */
+class StatusReportTest {
+    private static StatusReport report(String raft) {
+        return new StatusReport(JsonParser.parseString("""
+                {cluster: cafe, form: alone, removed: [], proxies: [], raft: {%s},
+                 members: [{id: '3', name: c}, {id: '1', name: a}, {id: '2', name: b}],
+                 directions: [
+                   {from: '1', to: '2', types: {MsgApp: {out: 70, dropped: {}}, MsgHeartbeat: {out: 5, dropped: {}}}},
+                   {from: '1', to: '3', types: {MsgApp: {out: 9, dropped: {queue_full: 4, unreachable: 2}}}}]}
+                """.formatted(raft)).getAsJsonObject());
+    }
+
+    @Test
+    void shouldNameTheLeaderAndTheLagWhenAFollowerIsPaused() {
+        StatusReport report = report("""
+                state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 30.2, unreachable: [],
+                quorum: {voters: 3, needed: 2, connected: 2, tolerates: 0},
+                followers: [{member: '2', responding: true, match: 900, lagEntries: 0, lagSeconds: 0},
+                            {member: '3', responding: false, match: 540, lagEntries: 360, lagSeconds: 12.2}],
+                elections: [{started: '2026-12-27T04:00:01.250Z', outcome: won, initiator: '2', winner: '1', term: 6}]
+                """);
+
+        assertThat(report.text()).isEqualTo("""
+                c does not respond
+                c is behind by 360 entries, 12 s
+
+                cluster   cafe, seen by the relay in front of all members
+                leader    a
+                term      6
+                commit    900, 30 entries/s
+                quorum    2 of 3 voters connected, 2 needed, 0 more may fail
+                election  2026-12-27T04:00:01Z, started by b: a won term 6
+
+                MEMBER  ID  STATE        MATCH  LAG                SENT TO IT  DROPPED
+                a       1   leader       -      -                  -           -
+                b       2   follower     900    0                  75          0
+                c       3   no response  540    360 entries, 12 s  9           6
+                """);
+    }
+
+    @Test
+    void shouldBeginWithTheMissingLeaderWhenTwoMembersAreDown() {
+        StatusReport report = report("""
+                state: leaderless, silentSeconds: 12, unreachable: ['2', '3'], followers: [], elections: [],
+                quorum: {voters: 3, needed: 2, connected: 1, tolerates: -1}
+                """);
+
+        assertThat(report.problems())
+                .containsExactly("No leader for 12 s", "No quorum", "b is unreachable", "c is unreachable");
+    }
+
+    @Test
+    void shouldClaimNothingWhenNoMessageHasPassed() {
+        StatusReport report = report("state: unknown, unreachable: [], followers: [], elections: []");
+
+        assertThat(report.problems()).isEmpty();
+        assertThat(report.text()).contains("leader   not known").doesNotContain("term", "quorum");
+    }
+}
