@@ -1,13 +1,15 @@
 package dev.rafthttp.internal.simulation;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -15,7 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Makes every message, and checks each that arrives: it is unaltered, at its addressee, in order, and there for the first time. */
 final class Checker {
@@ -30,21 +35,27 @@ final class Checker {
         RELAY
     }
 
-    /** @param lane the lane that its link has chosen */
-    private record Sent(Message message, Link link, Sender sender, Lane lane) {}
+    /**
+     * @param lane the lane that its link has chosen
+     * @param missing how many of its copies have not arrived. Only a heartbeat of a group has more than one
+     */
+    private record Sent(Message message, long group, Link link, Sender sender, Lane lane, AtomicInteger missing) {}
 
-    /** Messages that stay in order. MsgApp and MsgProp are both bulk, but proposals wait in a queue of their own at the receiver. */
-    private record Order(Link link, Sender sender, Lane lane, MessageType type) {}
+    /** Messages that stay in order. MsgApp and MsgProp are both bulk, but proposals wait in a queue of their own at the receiver. In a group, all of a lane do. */
+    private record Order(
+            Link link,
+            long group,
+            Sender sender,
+            Lane lane,
+            @Nullable MessageType type) {}
 
     private final World world;
 
     /** By their numbers, which they carry as {@code commit}. */
     private final List<Sent> sent = new ArrayList<>();
 
-    private final BitSet arrived = new BitSet();
-
     private final Map<Order, Integer> last = new HashMap<>();
-    private final Map<Link, Long> nextIndex = new HashMap<>();
+    private final Map<List<Object>, Long> nextIndex = new HashMap<>();
     private final Set<Link> changed = new LinkedHashSet<>();
     private final Set<String> seen = new HashSet<>();
 
@@ -64,9 +75,21 @@ final class Checker {
 
     /** @param maxBytes of its entry's data */
     Message newMessage(Link link, Sender sender, int maxBytes) {
+        return newMessage(link, Envelope.NO_GROUP, sender, maxBytes);
+    }
+
+    /** A message of a group, and the same heartbeat several times. */
+    List<Envelope> newEnvelopes(Link link, long group, int maxBytes) {
+        Message message = newMessage(link, group, Sender.RAFT, maxBytes);
+        int copies = message.getType() == MessageType.MsgHeartbeat ? 1 + world.random.nextInt(2) : 1;
+        sent.get(sent.size() - 1).missing.set(copies);
+        return Collections.nCopies(copies, new Envelope(link.to, group, message));
+    }
+
+    private Message newMessage(Link link, long group, Sender sender, int maxBytes) {
         Message.Builder message = Message.newBuilder()
-                .setFrom(link.owner.id.value())
-                .setTo(link.to.value())
+                .setFrom(link.owner.id.value() + 100 * group)
+                .setTo(link.to.value() + 100 * group)
                 .setTerm(1)
                 .setCommit(sent.size());
         int bytes = world.random.nextInt(world.chance(4) ? maxBytes : 40);
@@ -77,7 +100,7 @@ final class Checker {
             case 2 -> message.setType(MessageType.MsgProp).addEntries(entry);
             default -> {
                 // Mostly one after the other, which takes the compact frame.
-                long index = nextIndex.merge(link, world.chance(8) ? 5L : 1L, Long::sum);
+                long index = nextIndex.merge(List.of(link, group), world.chance(8) ? 5L : 1L, Long::sum);
                 message.setType(MessageType.MsgApp)
                         .setLogTerm(1)
                         .setIndex(index)
@@ -85,7 +108,8 @@ final class Checker {
             }
         }
         Message built = message.build();
-        sent.add(new Sent(built, link, sender, link.peer.laneOf(built)));
+        Lane lane = group == Envelope.NO_GROUP ? link.peer.laneOf(built) : Lane.inGroup(built.getType());
+        sent.add(new Sent(built, group, link, sender, lane, new AtomicInteger(1)));
         return built;
     }
 
@@ -94,22 +118,30 @@ final class Checker {
         return sent.size();
     }
 
-    void arrived(Member receiver, Message message) {
+    void arrived(Member receiver, long group, Message message) {
         int number = (int) message.getCommit();
         Sent given = sent.get(number);
         world.note(number);
         world.require(given.link.to.equals(receiver.id), () -> describe(number) + " came to member " + receiver.id);
         world.require(
                 withDefaults(given.message).equals(withDefaults(message)), () -> describe(number) + " was altered");
-        world.require(!arrived.get(number), () -> describe(number) + " was delivered twice");
-        arrived.set(number);
+        world.require(given.group == group, () -> describe(number) + " came to group " + group);
+        world.require(given.missing.decrementAndGet() >= 0, () -> describe(number) + " was delivered twice");
+
         given.link.arrived(message);
         Lane lane = given.lane;
-        saw(message.getType() + " on " + lane.label());
+        saw(LogText.typeIn(Math.min(group, 1), message.getType()) + " on " + lane.label());
         if (lane != Lane.PIPELINE) {
-            Integer before = last.put(new Order(given.link, given.sender, lane, message.getType()), number);
+            Integer before = last.put(
+                    new Order(
+                            given.link,
+                            group,
+                            given.sender,
+                            lane,
+                            group == Envelope.NO_GROUP ? message.getType() : null),
+                    number);
             world.require(
-                    before == null || before < number, () -> describe(number) + " was overtaken by number " + before);
+                    before == null || before <= number, () -> describe(number) + " was overtaken by number " + before);
         }
     }
 
@@ -126,8 +158,13 @@ final class Checker {
 
     /** Requires that all messages from a number on have arrived. */
     void requireArrived(int from) {
+        requireArrived(from, group -> true);
+    }
+
+    /** The same for some groups. */
+    void requireArrived(int from, LongPredicate groups) {
         IntStream.range(from, sent.size())
-                .filter(number -> !arrived.get(number))
+                .filter(number -> sent.get(number).missing.get() > 0 && groups.test(sent.get(number).group))
                 .forEach(number -> world.require(
                         sent.get(number).link.mayHaveLost(),
                         () -> describe(number) + " has not arrived, although there is no fault: "
@@ -136,8 +173,8 @@ final class Checker {
 
     private String describe(int number) {
         Sent given = sent.get(number);
-        return given.message.getType() + " number " + number + " from member " + given.link.owner.id + " to "
-                + given.link.to;
+        return LogText.typeIn(given.group, given.message.getType()) + " number " + number + " from member "
+                + given.link.owner.id + " to " + given.link.to;
     }
 
     /** A link has to be checked after this step. */

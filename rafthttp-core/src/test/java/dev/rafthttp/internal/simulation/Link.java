@@ -2,6 +2,7 @@ package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -47,6 +48,7 @@ final class Link implements PeerListener {
     private boolean waitsForSpace;
     long lostStreams;
     private boolean hasDoubts;
+    private boolean hasGroups;
 
     /** Without proposals, which a receiver confirms while they still wait for its Raft, and without snapshots. */
     private long unexplained;
@@ -83,6 +85,15 @@ final class Link implements PeerListener {
         } else {
             peer.enqueue(message);
         }
+    }
+
+    void send(List<Envelope> envelopes) {
+        for (Envelope envelope : envelopes) {
+            hasGroups = true;
+            offered(envelope.message());
+            peer.enqueue(envelope);
+        }
+        envelopes.forEach(peer::flush);
     }
 
     /** As a relay sends: one message at a time, which waits while the queue is full. */
@@ -186,7 +197,10 @@ final class Link implements PeerListener {
             accounted += status.queuedMessages() + status.sent();
             int maxMessages = lane == Lane.PIPELINE ? owner.config.pipelineQueue() : owner.config.queueMessages();
             require(
-                    status.queuedMessages() <= maxMessages && status.queuedBytes() <= owner.config.queueBytes(),
+                    hasGroups
+                            ? status.queuedBytes() <= 2 * owner.config.queueBytes()
+                            : status.queuedMessages() <= maxMessages
+                                    && status.queuedBytes() <= owner.config.queueBytes(),
                     "a queue is above its bounds");
             require(
                     status.delivered() + status.inDoubt() <= status.sent(),

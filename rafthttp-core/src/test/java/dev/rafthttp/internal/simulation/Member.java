@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.simulation;
 
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -29,12 +30,17 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** One process of a member, from its start until it ends: its links, and a Raft node that is slow at times. */
-final class Member implements RaftCallback {
+final class Member implements GroupCallback {
+
+    /** The group whose Raft takes nothing while {@link #stall} is incomplete. */
+    static final long STALLED_GROUP = 1;
 
     final MemberId id;
     final World.Host host;
     final TransportConfig config;
     final MemoryBudget received;
+
+    CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 
     /** Stands for the files of TLS. */
     int certificates;
@@ -191,14 +197,18 @@ final class Member implements RaftCallback {
     }
 
     @Override
-    public CompletionStage<Void> process(Message message) {
+    public CompletionStage<Void> process(Envelope envelope) {
+        Message message = envelope.message();
         if (message.getType() == MessageType.MsgSnap) {
             snapshots.arrived(this, message);
         } else {
-            checker.arrived(this, message);
+            checker.arrived(this, envelope.group(), message);
         }
         world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
         interleave();
+        if (envelope.group() == STALLED_GROUP && !stall.isDone()) {
+            return stall;
+        }
         if (world.now() >= slowUntil
                 || (holdsOnlyProposals ? message.getType() != MessageType.MsgProp : world.chance(3))) {
             return TAKEN;

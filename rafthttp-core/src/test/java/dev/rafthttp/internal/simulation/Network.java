@@ -75,6 +75,7 @@ final class Network {
 
     private long distance;
     private boolean losesPosts;
+    private boolean hasGroups;
     private long partitionEnd;
     private long isolated;
 
@@ -101,6 +102,11 @@ final class Network {
     /** Adds to the time in each direction, for new connections. */
     void setDistance(long nanos) {
         distance = nanos;
+    }
+
+    /** Whether every push stream carries groups. Otherwise none does. */
+    void setHasGroups(boolean has) {
+        hasGroups = has;
     }
 
     boolean losesPosts() {
@@ -225,10 +231,10 @@ final class Network {
     private Extensions negotiate(Member writer, Member reader) {
         Extensions offer = Extensions.offer(writer.config, world.chance(3));
         List<String> offered = new ArrayList<>(tokens(offer));
-        if (world.chance(4)) {
+        if (!hasGroups && world.chance(4)) {
             offered.remove(Protocol.FULL_ACKS);
         }
-        Extensions picked = Extensions.pick(reader.config, world.chance(3), false, offered::contains);
+        Extensions picked = Extensions.pick(reader.config, world.chance(3), hasGroups, offered::contains);
         world.require(offer.retain(tokens(picked)::contains).equals(picked), () -> "the writer does not use " + picked);
         tokens(picked).forEach(checker::saw);
         return picked;
@@ -452,6 +458,7 @@ final class Network {
                         if (batch.position() == Batch.Position.FIRST) {
                             outcome.negotiated(agreed);
                         }
+
                         outcome.responded(response);
                     });
                 }

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Messages flow while faults happen. {@link Checker} and {@link Link#check} hold after every step, in all phases.
  *   <li>The faults end. Every lane must get a stream again and empty its queue, and no other connection may stay open.
  *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed. A
- *       snapshot must arrive.
+ *       snapshot must arrive. A group whose Raft takes nothing must hold up no other.
  *   <li>Everything is closed. Each message must be accounted for, and no memory, compressor, connection, timer or file may be left.
  * </ol>
  */
@@ -60,6 +61,7 @@ final class Simulation {
     private boolean hasSnapshots;
     private boolean hasCompression;
     private boolean hasQuietStreams;
+    private boolean hasGroups;
     private final Compression compression = new CountedDeflate();
 
     /** By the bits of the two members' IDs. */
@@ -178,6 +180,8 @@ final class Simulation {
         hasSnapshots = world.chance(3);
         hasCompression = world.chance(4);
         hasQuietStreams = world.chance(3);
+        hasGroups = world.chance(3);
+        network.setHasGroups(hasGroups);
         start(3 + world.random.nextInt(3));
         members.stream()
                 .filter(member -> world.chance(4))
@@ -204,6 +208,7 @@ final class Simulation {
                 .maxPostBytes(128 << 10)
                 .snapshotTimeout(Duration.ofMillis(2_400))
                 .snapshotRate(anySnapshotRate())
+                .heartbeatCoalescing(Duration.ofMillis(world.anyOf(List.of(0, 0, 3))))
                 .concurrentSnapshots(1 + world.random.nextInt(3))
                 .proxiedStreamAge(Network.PROXY_MAX_AGE.minusSeconds(1));
         if (!hasDefaultTimeouts) {
@@ -302,6 +307,13 @@ final class Simulation {
     }
 
     private void burst(Link link, int count, int maxBytes) {
+        if (hasGroups && !world.chance(4)) {
+            // More groups than the smallest table has slots.
+            int groups = world.chance(4) ? 1000 : 3;
+            IntStream.range(0, count)
+                    .forEach(i -> link.send(checker.newEnvelopes(link, 1L + world.random.nextInt(groups), maxBytes)));
+            return;
+        }
         int how = world.random.nextInt(5);
         for (int i = 0; i < count; i++) {
             if (how == 0) {
@@ -429,9 +441,16 @@ final class Simulation {
     private void withoutFaults() {
         int first = checker.nextNumber();
         allLinks.forEach(Link::forgetDoubts);
+        members.forEach(member -> member.stall = new CompletableFuture<>());
         for (int round = 0; round < 3; round++) {
             Member member = world.anyOf(members);
             for (Link link : member.links()) {
+                for (int i = 0; hasGroups && link.peer.dialect() == Dialect.PUSH && i < 6; i++) {
+                    long group = 1 + i % 3;
+                    world.after(
+                            world.random.nextLong(10 * World.MILLIS),
+                            () -> link.send(checker.newEnvelopes(link, group, 3_000)));
+                }
                 for (int i = world.random.nextInt(6); i >= 0; i--) {
                     world.after(
                             world.random.nextLong(world.chance(2) ? 100 * World.MICROS : 10 * World.MILLIS),
@@ -445,10 +464,12 @@ final class Simulation {
             pass(20 * World.MILLIS);
             members.forEach(each -> each.setInterleaving(false));
             pass(150 * World.MILLIS);
-            checker.requireArrived(first);
-
+            checker.requireArrived(first, group -> group != Member.STALLED_GROUP);
             world.failIfViolated();
         }
+        members.forEach(member -> member.stall.complete(null));
+        pass(hasGroups ? 300 * World.MILLIS : 0);
+        checker.requireArrived(first);
     }
 
     /** From the member that has sent the others, if it can, so that a place that was not given back shows. */

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
             Paced.class,
             Mixed.class,
             Peers.class,
+            Groups.class,
             Soak.class,
             Writes.class,
             Codecs.class,

@@ -20,6 +20,7 @@ public final class Cases {
                         Acknowledgements.all(),
                         Extensions.all(),
                         BlockStreams.all(),
+                        Groups.all(),
                         Batches.all(),
                         Echoes.all(),
                         Captures.all(),

@@ -6,6 +6,7 @@ import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /** A stream of the push dialect: the body of a {@code POST}, whose response has the acknowledgements. */
@@ -43,6 +44,14 @@ public final class PushedFeed extends Feed {
     public long acknowledged(Duration limit) throws IOException {
         connection.within(limit);
         return acknowledgements.readLong();
+    }
+
+    /** The next bytes of the response. */
+    public ByteBuffer acknowledgement(int bytes, Duration limit) throws IOException {
+        connection.within(limit);
+        byte[] next = new byte[bytes];
+        acknowledgements.readFully(next);
+        return ByteBuffer.wrap(next);
     }
 
     @Override

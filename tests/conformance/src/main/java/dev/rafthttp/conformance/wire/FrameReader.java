@@ -3,12 +3,18 @@ package dev.rafthttp.conformance.wire;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Reads the messages of one stream. On a msgapp stream it rebuilds what AppEntries frames leave out. Not for several threads.
  */
 public final class FrameReader {
     private static final byte[] LINK_HEARTBEAT = new byte[0];
+
+    /** A sidecar puts these bytes, a group and a member before the frame of a group's message. */
+    private static final long ENVELOPE =
+            ByteBuffer.wrap("ENVELOPE".getBytes(StandardCharsets.US_ASCII)).getLong();
 
     private final DataInputStream in;
     private final StreamKind kind;
@@ -66,6 +72,10 @@ public final class FrameReader {
 
     private byte[] sized() throws IOException {
         long length = in.readLong();
+        if (length == ENVELOPE) {
+            in.skipNBytes(2 * Long.BYTES);
+            length = in.readLong();
+        }
         byte[] bytes = in.readNBytes(Math.toIntExact(length));
         if (bytes.length < length) {
             throw new IOException("the stream ended within a frame of " + length + " bytes");

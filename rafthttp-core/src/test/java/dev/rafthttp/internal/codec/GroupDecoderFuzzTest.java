@@ -1,0 +1,69 @@
+package dev.rafthttp.internal.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Pieces;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Gives anything to the decoders of both streams with groups. They deliver the same, and fail the same, wherever the bytes are cut. */
+public class GroupDecoderFuzzTest {
+    private static final FrameLimits LIMITS = new FrameLimits(1 << 20);
+
+    /** For Jazzer, which {@code .ci/fuzz} runs. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, 2 * FuzzedStream.ALLOCATED_PER_BYTE, bytes -> {
+            for (boolean isMsgApp : List.of(true, false)) {
+                assertThat(decode(isMsgApp, Pieces.of(bytes))).isEqualTo(decode(isMsgApp, List.of(bytes)));
+            }
+        });
+    }
+
+    private static List<Object> decode(boolean isMsgApp, List<byte[]> pieces) {
+        List<Object> seen = new ArrayList<>();
+        FrameDecoder.FrameSink sink = new FrameDecoder.FrameSink() {
+            @Override
+            public boolean message(Message message, int encodedBytes) {
+                return seen.add(message);
+            }
+
+            @Override
+            public boolean envelope(Envelope envelope, int encodedBytes) {
+                return seen.add(envelope);
+            }
+
+            @Override
+            public void linkHeartbeat() {
+                seen.add("link heartbeat");
+            }
+        };
+        MemoryBudget budget = new MemoryBudget(64L << 20);
+        AbstractFrameDecoder frames =
+                isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS, budget) : new MessageDecoder(LIMITS, budget);
+        try (GroupDecoder decoder = new GroupDecoder(frames, new MemberId(1), 8)) {
+            pieces.forEach(piece -> decoder.decode(ByteBuffer.wrap(piece), sink));
+            seen.add(decoder.isAtFrameBoundary());
+        } catch (CorruptFrameException | FrameTooLargeException | MemoryLimitException documented) {
+            seen.add(documented.toString());
+        }
+        assertThat(budget.bytes()).isZero();
+        return seen;
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldKeepItsContractWhateverArrives(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+}
