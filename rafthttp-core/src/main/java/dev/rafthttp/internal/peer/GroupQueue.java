@@ -129,7 +129,7 @@ final class GroupQueue {
         if (flow.queue.isEmpty()) {
             active.remove();
             flows.remove(flow.group);
-            if (!flow.hasGrown) {
+            if (!flow.hasGrown && unused.size() < GroupFrames.MAX_SLOTS) {
                 unused.push(flow);
             }
         }

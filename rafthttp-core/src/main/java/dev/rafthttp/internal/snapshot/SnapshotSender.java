@@ -37,7 +37,7 @@ public final class SnapshotSender {
     private final SnapshotClient client;
     private final Set<Job> underWay = new CopyOnWriteArraySet<>();
 
-    /** The receiver has one upload for each. */
+    /** The receiver has one upload for each. A group has one at a time, so that it cannot take the places of all others. */
     private record Key(MemberId peer, long group, long term, long index) {}
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
@@ -114,12 +114,11 @@ public final class SnapshotSender {
             this.size = size;
             this.delivery = delivery;
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+            Key key = delivery.group() == Envelope.NO_GROUP
+                    ? new Key(peer.id(), Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex())
+                    : new Key(peer.id(), delivery.group(), 0, 0);
             ticket = peer.dialect() == Dialect.PUSH
-                    ? scheduler
-                    .new Ticket(
-                            peer.id(),
-                            new Key(peer.id(), delivery.group(), metadata.getTerm(), metadata.getIndex()),
-                            this::upload)
+                    ? scheduler.new Ticket(peer.id(), key, this::upload)
                     : scheduler.new Ticket(peer.id(), this, this::post);
             delivery.meter().setTotal(size < 0 ? -1 : size + message.getSerializedSize() + Long.BYTES);
         }

@@ -1,12 +1,15 @@
 package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class AcknowledgementReaderTest {
@@ -67,5 +70,26 @@ class AcknowledgementReaderTest {
         ByteBuffer bytes = ByteBuffer.allocate(NUMBERS.size() * Long.BYTES);
         NUMBERS.forEach(bytes::putLong);
         return bytes.array();
+    }
+
+    @Test
+    void shouldKeepThePausedGroupsUntilTheyChangeAndRefuseTooMany() {
+        List<@Nullable GroupWindow> windows = new ArrayList<>();
+        AcknowledgementReader groups = new AcknowledgementReader(
+                new Extensions(true, false, true, Optional.empty(), Optional.empty()),
+                ack -> windows.add(ack.groups()));
+        GroupWindow first = new GroupWindow(1, 100, 16, Set.of(7L, -1L));
+        GroupWindow same = new GroupWindow(2, 100, 16, first.paused());
+        GroupWindow resumed = new GroupWindow(3, 100, 16, Set.of());
+
+        for (ByteBuffer window : List.of(first.encode(null), same.encode(first), resumed.encode(same))) {
+            groups.read(ByteBuffer.allocate(24));
+            groups.read(window);
+        }
+
+        assertThat(windows).containsExactly(first, same, resumed);
+        assertThat(same.encode(first).remaining()).isEqualTo(GroupWindow.HEAD_BYTES);
+        assertThatThrownBy(() -> groups.read(ByteBuffer.allocate(44).putInt(40, 4097)))
+                .hasMessageContaining("4097 paused groups: expected at most 4096");
     }
 }
