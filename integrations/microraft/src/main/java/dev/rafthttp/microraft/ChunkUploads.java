@@ -1,7 +1,6 @@
 package dev.rafthttp.microraft;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
 import io.microraft.RaftEndpoint;
@@ -13,6 +12,8 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +33,8 @@ final class ChunkUploads {
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4);
 
     private final RaftpbMapping mapping;
-    private final RaftTransport transport;
+    private final Consumer<Message> send;
+    private final Uploader uploader;
     private final Map<RaftEndpoint, Key> underWay = new HashMap<>();
     private final Map<RaftEndpoint, Upload> next = new HashMap<>();
 
@@ -46,9 +48,16 @@ final class ChunkUploads {
      */
     private record Upload(Key key, Message message, ByteString data) {}
 
-    ChunkUploads(RaftpbMapping mapping, RaftTransport transport) {
+    /** The transport's {@code sendSnapshot}, with or without a group. */
+    @FunctionalInterface
+    interface Uploader {
+        CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
+    }
+
+    ChunkUploads(RaftpbMapping mapping, Consumer<Message> send, Uploader uploader) {
         this.mapping = mapping;
-        this.transport = transport;
+        this.send = send;
+        this.uploader = uploader;
     }
 
     /** Sends a request with its chunk. Does not block. */
@@ -59,7 +68,7 @@ final class ChunkUploads {
         }
         Message message = mapping.write(to, request);
         if (message.getSnapshot().getData().size() < LARGE_BYTES) {
-            transport.send(message);
+            send.accept(message);
             return;
         }
         Upload upload = split(key, message);
@@ -92,8 +101,7 @@ final class ChunkUploads {
 
     private void start(RaftEndpoint to, Upload upload) {
         // The transport logs a failure.
-        transport
-                .sendSnapshot(upload.message, upload.data.newInput(), upload.data.size())
+        uploader.sendSnapshot(upload.message, upload.data.newInput(), upload.data.size())
                 .whenComplete((done, failure) -> {
                     Upload waiting = takeNext(to);
                     if (waiting != null) {

@@ -15,18 +15,13 @@ import io.microraft.persistence.RestoredRaftState;
 import io.microraft.report.RaftNodeReportListener;
 import io.microraft.statemachine.StateMachine;
 import io.microraft.transport.Transport;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One member of a MicroRaft group: a Raft node and its transport. Any thread, except MicroRaft's and the transport's own.
@@ -41,8 +36,6 @@ import org.slf4j.LoggerFactory;
  * endpoint, with URLs, to {@link RaftNode#changeMembership}. The node of a removed member terminates; its ID is not used again.
  */
 public final class MicroRaftMember implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(MicroRaftMember.class);
-
     /** As the transport's default. */
     private static final int MAX_REMOTES = 16;
 
@@ -71,10 +64,14 @@ public final class MicroRaftMember implements AutoCloseable {
         return new Builder(cluster, local, List.copyOf(initialMembers));
     }
 
-    private static void requireUrl(MemberEndpoint member) {
+    static void requireUrl(MemberEndpoint member) {
         if (member.urls().isEmpty()) {
             throw new IllegalArgumentException("the endpoint of member " + member + " has no URL");
         }
+    }
+
+    static void listenAtUrls(MemberEndpoint local, JettyRaftTransport.Builder options) {
+        local.urls().stream().map(UrlHost::of).forEach(url -> options.listen(url.name(), url.port()));
     }
 
     /** The Raft node, which replicates, queries and changes the members. */
@@ -144,8 +141,7 @@ public final class MicroRaftMember implements AutoCloseable {
             this.cluster = cluster;
             this.local = local;
             this.initialMembers = initialMembers;
-            listen = options ->
-                    local.urls().stream().map(UrlHost::of).forEach(url -> options.listen(url.name(), url.port()));
+            listen = options -> listenAtUrls(local, options);
         }
 
         /** Listens at an address, such as {@code 0.0.0.0}. Default: at the host and port of each URL of this member. */
@@ -203,8 +199,7 @@ public final class MicroRaftMember implements AutoCloseable {
          * @throws UncheckedIOException if the folder for uploads cannot be made
          */
         public MicroRaftMember build(StateMachine stateMachine, OperationCodec operations) {
-            UploadFolder uploads =
-                    uploadFolder == null ? UploadFolder.temporary() : new UploadFolder(uploadFolder, false);
+            UploadFolder uploads = UploadFolder.of(uploadFolder);
             try {
                 return build(stateMachine, operations, uploads);
             } catch (RuntimeException e) {
@@ -253,30 +248,6 @@ public final class MicroRaftMember implements AutoCloseable {
             return restored == null
                     ? node.setLocalEndpoint(local).setInitialGroupMembers(initialMembers)
                     : node.setRestoredState(restored);
-        }
-    }
-
-    private record UploadFolder(Path path, boolean isTemporary) {
-        static UploadFolder temporary() {
-            try {
-                return new UploadFolder(Files.createTempDirectory("rafthttp-uploads-"), true);
-            } catch (IOException e) {
-                throw new UncheckedIOException("cannot make a temporary folder for uploads; set uploadFolder: " + e, e);
-            }
-        }
-
-        void close() {
-            if (!isTemporary) {
-                return;
-            }
-            try (Stream<Path> files = Files.list(path)) {
-                for (Path file : files.toList()) {
-                    Files.deleteIfExists(file);
-                }
-                Files.delete(path);
-            } catch (IOException | UncheckedIOException e) {
-                LOG.debug("the temporary folder {} was not deleted", path, e);
-            }
         }
     }
 

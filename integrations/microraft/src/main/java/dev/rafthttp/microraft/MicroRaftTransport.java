@@ -45,7 +45,7 @@ public final class MicroRaftTransport implements Transport {
                 mapping,
                 transport::send,
                 peer -> transport.activeSince(peer).isPresent(),
-                new ChunkUploads(mapping, transport));
+                new ChunkUploads(mapping, transport::send, transport::sendSnapshot));
     }
 
     /**
@@ -58,7 +58,7 @@ public final class MicroRaftTransport implements Transport {
         this(mapping, send, isReachable, null);
     }
 
-    private MicroRaftTransport(
+    MicroRaftTransport(
             RaftpbMapping mapping,
             Consumer<Message> send,
             Predicate<MemberId> isReachable,

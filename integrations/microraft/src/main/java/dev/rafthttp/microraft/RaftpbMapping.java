@@ -49,7 +49,7 @@ public final class RaftpbMapping {
     /**
      * Converts the messages of one group.
      *
-     * @param groupId the group's ID. It is not sent, because each group has a cluster ID of its own
+     * @param groupId the group's ID. It is not in the messages: the cluster ID or an envelope tells the group
      * @param models creates MicroRaft's messages and entries
      * @param operations converts the content of entries and chunks
      */

@@ -11,15 +11,17 @@ import java.nio.file.Files;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The lines about MicroRaft in docs/choosing.md are from the program that runs here. */
+/** The lines about MicroRaft in docs/choosing.md are from the program that runs here, or from the test of groups. */
 class ReplicatedListTest {
     private static final String PROGRAM =
             "integrations/microraft/src/test/java/dev/rafthttp/microraft/examples/ReplicatedList.java";
+    private static final String GROUPS = PROGRAM.replace("examples/ReplicatedList", "MicroRaftGroupsIT");
 
     @Test
     void shouldShowLinesOfTheProgram() throws IOException {
         String page = Files.readString(Checkout.resolve("docs/choosing.md"));
-        String source = Files.readString(Checkout.resolve(PROGRAM)).replaceAll("\\s", "");
+        String source = (Files.readString(Checkout.resolve(PROGRAM)) + Files.readString(Checkout.resolve(GROUPS)))
+                .replaceAll("\\s", "");
 
         assertThat(page).contains("(../" + PROGRAM + ")");
         assertThat(Pattern.compile("```java\n([^`]*)```").matcher(page).results())

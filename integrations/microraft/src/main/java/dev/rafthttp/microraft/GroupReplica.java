@@ -1,0 +1,111 @@
+package dev.rafthttp.microraft;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.raftpb.Message;
+import io.microraft.RaftNode;
+import io.microraft.RaftNode.RaftNodeBuilder;
+import io.microraft.executor.RaftNodeExecutor;
+import io.microraft.lifecycle.RaftNodeLifecycleAware;
+import io.microraft.model.RaftModelFactory;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import java.io.IOException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/** The Raft node of one of the {@link MicroRaftGroups}, which sends and receives in envelopes. Thread-safe. */
+final class GroupReplica {
+    private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
+
+    private final Host host;
+    private final RaftNode node;
+    private final MicroRaftCallback callback;
+
+    /** What the replicas of one member share. */
+    record Host(MemberId id, RaftTransport transport, OperationCodec operations, LongFunction<MemberId> memberOf) {}
+
+    /** @param terminated is called on {@code thread} when the node has terminated, for whatever reason */
+    GroupReplica(
+            Host host,
+            long group,
+            RaftNodeBuilder options,
+            ScheduledExecutorService thread,
+            Consumer<GroupReplica> terminated) {
+        this.host = host;
+        RaftpbMapping mapping = new RaftpbMapping(group, MODELS, host.operations);
+        node = options.setGroupId(group)
+                .setModelFactory(MODELS)
+                .setTransport(sender(host, group, mapping))
+                .setExecutor(new SharedThread(thread, () -> terminated.accept(this)))
+                .build();
+        MemberId member = host.memberOf.apply(id());
+        if (!member.equals(host.id)) {
+            throw new IllegalArgumentException(
+                    "replica " + node.getLocalEndpoint() + " of group " + Long.toUnsignedString(group)
+                            + " belongs to member " + member + ", but this is member " + host.id);
+        }
+        callback = new MicroRaftCallback(host.id, mapping, removed -> {});
+        callback.attach(node);
+    }
+
+    private static MicroRaftTransport sender(Host host, long group, RaftpbMapping mapping) {
+        RaftTransport transport = host.transport;
+        Function<Message, Envelope> wrap =
+                message -> new Envelope(host.memberOf.apply(message.getTo()), group, message);
+        Consumer<Message> send = message -> transport.send(wrap.apply(message));
+        return new MicroRaftTransport(
+                mapping,
+                send,
+                replica -> transport
+                        .activeSince(host.memberOf.apply(replica.value()))
+                        .isPresent(),
+                new ChunkUploads(
+                        mapping,
+                        send,
+                        (message, data, size) -> transport.sendSnapshot(wrap.apply(message), data, size)));
+    }
+
+    RaftNode node() {
+        return node;
+    }
+
+    private long id() {
+        return MemberEndpoint.idOf(node.getLocalEndpoint());
+    }
+
+    /** Ignores a message for an earlier or later replica of the group on this member: MicroRaft would take it as its own. */
+    void process(Message message) throws IOException {
+        if (message.getTo() == id()) {
+            callback.process(message);
+        }
+    }
+
+    /** Runs a node on a thread that other nodes use too, and that outlives it. */
+    private record SharedThread(ScheduledExecutorService thread, Runnable terminated)
+            implements RaftNodeExecutor, RaftNodeLifecycleAware {
+        @Override
+        public void execute(Runnable task) {
+            thread.execute(task);
+        }
+
+        @Override
+        public void submit(Runnable task) {
+            thread.execute(task);
+        }
+
+        @Override
+        @SuppressWarnings("FutureReturnValueIgnored") // MicroRaft's tasks log their own failures.
+        public void schedule(Runnable task, long delay, TimeUnit unit) {
+            thread.schedule(task, delay, unit);
+        }
+
+        @Override
+        public void onRaftNodeTerminate() {
+            terminated.run();
+        }
+    }
+}

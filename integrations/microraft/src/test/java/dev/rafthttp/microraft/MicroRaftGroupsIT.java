@@ -1,0 +1,306 @@
+package dev.rafthttp.microraft;
+
+import static io.microraft.MembershipChangeMode.ADD_LEARNER;
+import static io.microraft.MembershipChangeMode.REMOVE_MEMBER;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
+import io.microraft.MembershipChangeMode;
+import io.microraft.RaftConfig;
+import io.microraft.RaftEndpoint;
+import io.microraft.RaftNode;
+import io.microraft.RaftNode.RaftNodeBuilder;
+import io.microraft.report.RaftGroupMembers;
+import io.microraft.statemachine.StateMachine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Three members over real sockets. The last digit of a replica's ID is its member. */
+class MicroRaftGroupsIT {
+    private static final RaftConfig CONFIG = RaftConfig.newBuilder()
+            .setLeaderElectionTimeoutMillis(500)
+            .setLeaderHeartbeatPeriodSecs(1)
+            .setLeaderHeartbeatTimeoutSecs(5)
+            .setCommitCountToTakeSnapshot(10)
+            .build();
+
+    private final List<MemberEndpoint> endpoints = LongStream.rangeClosed(1, 3)
+            .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
+            .toList();
+    private final Map<Replica, Register> registers = new ConcurrentHashMap<>();
+    private volatile MicroRaftGroups.UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
+    private List<MicroRaftGroups> members = List.of();
+
+    private record Replica(long group, long id) {}
+
+    @BeforeEach
+    void start() {
+        members = endpoints.stream()
+                .map(local -> MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints)
+                        .memberOfReplica(replica -> new MemberId(replica & 0xf))
+                        .unknownGroups((groups, envelope) -> unknownGroups.handle(groups, envelope))
+                        .threads(2)
+                        .build(OperationCodec.strings()))
+                .toList();
+        members.forEach(MicroRaftGroups::start);
+    }
+
+    @AfterEach
+    void close() {
+        members.forEach(MicroRaftGroups::close);
+    }
+
+    @Test
+    void shouldKeepGroupsApartWhenTheyComeAndGo() {
+        LongStream.rangeClosed(1, 50).forEach(group -> found(group, 0x11, 0x12, 0x13));
+        LongStream.rangeClosed(1, 50).forEach(group -> write(group, "first of " + group));
+
+        LongStream.rangeClosed(1, 25)
+                .forEach(group -> members.forEach(member -> member.remove(group).join()));
+        LongStream.rangeClosed(51, 75).forEach(group -> found(group, 0x11, 0x12, 0x13));
+        LongStream.rangeClosed(51, 75).forEach(group -> write(group, "first of " + group));
+
+        for (long replica = 0x11; replica <= 0x13; replica++) {
+            assertThat(member(replica).groups())
+                    .containsExactlyInAnyOrderElementsOf(
+                            LongStream.rangeClosed(26, 75).boxed().toList());
+            for (long group = 26; group <= 75; group++) {
+                awaitValue(group, replica, "first of " + group);
+            }
+        }
+        assertThat(threads()).isEqualTo(6);
+        close();
+        eventually().until(() -> threads() == 0);
+    }
+
+    /** The large value is uploaded. Both groups usually have snapshots of the same term and index. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 600_000})
+    void shouldGiveEachNewReplicaTheSnapshotOfItsGroupWhenTheHandlerAddsIt(int bytes) {
+        for (long group = 1; group <= 2; group++) {
+            found(group, 0x11, 0x12);
+            write(group, Long.toString(group).repeat(bytes));
+            for (int i = 0; i < 20; i++) {
+                write(group, "");
+            }
+        }
+        unknownGroups = (groups, envelope) -> {
+            var unused = groups.add(
+                    envelope.group(), node(envelope.group(), envelope.message().getTo(), 0x11, 0x12));
+        };
+
+        change(1, 0x13, ADD_LEARNER);
+        change(2, 0x13, ADD_LEARNER);
+
+        for (long group = 1; group <= 2; group++) {
+            awaitValue(group, 0x13, Long.toString(group).repeat(bytes));
+            assertThat(register(group, 0x13).isFromSnapshot).isTrue();
+        }
+    }
+
+    @Test
+    void shouldReplicateToAMemberAgainWhenItsReplicaReturnsWithANewId() {
+        found(1, 0x11, 0x12, 0x13);
+        write(1, "before");
+        long leader =
+                onLeader(1, node -> CompletableFuture.completedFuture(MemberEndpoint.idOf(node.getLocalEndpoint())));
+        change(1, leader, REMOVE_MEMBER);
+        member(leader).remove(1).join();
+
+        long successor = leader + 0x10;
+        member(successor).add(1, node(1, successor, 0x11, 0x12, 0x13)).join();
+        change(1, successor, ADD_LEARNER);
+
+        awaitValue(1, successor, "before");
+    }
+
+    /** docs/choosing.md shows these lines. */
+    @Test
+    void shouldTakeMemberIdsAsReplicaIdsWhenNothingIsConfigured() {
+        MemberEndpoint local = MemberEndpoint.of(0x44, FreeUrls.next().toString());
+        List<MemberEndpoint> members = List.of(local);
+        Register stateMachine = new Register();
+        MicroRaftGroups groups =
+                MicroRaftGroups.builder(new ClusterId(0xcafe), local, members).build(OperationCodec.strings());
+        groups.start();
+        RaftNodeBuilder options = RaftNode.newBuilder()
+                .setLocalEndpoint(local)
+                .setInitialGroupMembers(List.copyOf(members))
+                .setStateMachine(stateMachine);
+        RaftNode seven = groups.add(7, options).join();
+        try (groups) {
+            eventually().until(() -> local.equals(seven.getTerm().getLeaderEndpoint()));
+
+            seven.replicate("hello").join();
+
+            assertThat(stateMachine.value).isEqualTo("hello");
+        }
+    }
+
+    @Test
+    void shouldForgetAReplicaWhenItTerminates() {
+        found(1, 0x11);
+
+        member(1).node(1).orElseThrow().terminate().join();
+
+        eventually().until(() -> member(1).groups().isEmpty());
+    }
+
+    @Test
+    void shouldIgnoreAMessageWhenItIsFromOrForAnotherReplica() {
+        RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
+        eventually().until(() -> member(2).transport().activePeers() == 2);
+
+        // They arrive in order. A node that took one of the first two would refuse the third.
+        eventually().until(() -> {
+            member(2)
+                    .transport()
+                    .sendAll(List.of(heartbeat(0x13, 0x21, 9), heartbeat(0x12, 0x11, 8), heartbeat(0x12, 0x21, 7)));
+            return node.getTerm().getTerm() > 0;
+        });
+
+        assertThat(node.getTerm().getTerm()).isEqualTo(7);
+    }
+
+    @Test
+    void shouldRefuseAGroupWhenItCannotRunHere() {
+        found(1, 0x11);
+
+        assertThatThrownBy(() -> found(0, 0x11)).hasMessageContaining("group is 0");
+        assertThatThrownBy(() -> found(1, 0x21)).hasMessage("cannot add group 1: member 1 has a replica of it");
+        assertThatThrownBy(() -> member(1).add(2, node(2, 0x12, 0x12)).join())
+                .hasMessage("replica 12 of group 2 belongs to member 2, but this is member 1");
+        close();
+        assertThatThrownBy(() -> found(2, 0x11)).hasMessage("cannot add group 2: member 1 is closed");
+    }
+
+    private static Envelope heartbeat(long from, long to, long term) {
+        Message.Builder message = Message.newBuilder().setType(MessageType.MsgHeartbeat);
+        return new Envelope(
+                new MemberId(1),
+                1,
+                message.setFrom(from).setTo(to).setTerm(term).build());
+    }
+
+    private static long threads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("microraft-"))
+                .count();
+    }
+
+    private MicroRaftGroups member(long replica) {
+        return members.get((int) (replica & 0xf) - 1);
+    }
+
+    private Register register(long group, long replica) {
+        return registers.computeIfAbsent(new Replica(group, replica), key -> new Register());
+    }
+
+    private RaftNodeBuilder node(long group, long replica, long... founders) {
+        return RaftNode.newBuilder()
+                .setConfig(CONFIG)
+                .setLocalEndpoint(MemberEndpoint.of(replica))
+                .setInitialGroupMembers(
+                        MemberEndpoint.of(LongStream.of(founders).boxed().toList()))
+                .setStateMachine(register(group, replica));
+    }
+
+    private void found(long group, long... replicas) {
+        for (long replica : replicas) {
+            member(replica).add(group, node(group, replica, replicas)).join();
+        }
+    }
+
+    private static ConditionFactory eventually() {
+        return await().atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(20))
+                .pollInSameThread();
+    }
+
+    /** Repeats a call until a leader has completed it. */
+    private <T> T onLeader(long group, Function<RaftNode, CompletableFuture<T>> call) {
+        return eventually()
+                .ignoreException(CompletionException.class)
+                .until(
+                        () -> members.stream()
+                                .flatMap(member -> member.node(group).stream())
+                                .filter(node -> node.getLocalEndpoint()
+                                        .equals(node.getTerm().getLeaderEndpoint()))
+                                .findAny()
+                                .map(leader -> call.apply(leader).join()),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private void write(long group, String value) {
+        onLeader(group, leader -> leader.replicate(value));
+    }
+
+    /** A change whose leader is deposed fails, and may be committed all the same. */
+    private void change(long group, long replica, MembershipChangeMode mode) {
+        RaftEndpoint endpoint = MemberEndpoint.of(replica);
+        onLeader(group, leader -> {
+            RaftGroupMembers now = leader.getCommittedMembers();
+            return now.getMembers().contains(endpoint) == (mode == ADD_LEARNER)
+                    ? CompletableFuture.completedFuture(true)
+                    : leader.changeMembership(endpoint, mode, now.getLogIndex()).thenApply(Objects::nonNull);
+        });
+    }
+
+    private void awaitValue(long group, long replica, String value) {
+        eventually().until(() -> register(group, replica).value.equals(value));
+    }
+
+    /** Has the last operation that is not empty. */
+    private static final class Register implements StateMachine {
+        private volatile String value = "";
+        private volatile boolean isFromSnapshot;
+
+        @Override
+        public Object runOperation(long commitIndex, Object operation) {
+            if (!operation.equals("")) {
+                value = (String) operation;
+            }
+            return operation;
+        }
+
+        @Override
+        public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {
+            chunks.accept(value);
+        }
+
+        @Override
+        public void installSnapshot(long commitIndex, List<Object> chunks) {
+            isFromSnapshot = true;
+            value = (String) chunks.get(0);
+        }
+
+        @Override
+        public Object getNewTermOperation() {
+            return "";
+        }
+    }
+}
