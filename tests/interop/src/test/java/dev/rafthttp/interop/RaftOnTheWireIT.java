@@ -1,0 +1,175 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What relays infer from the messages, beside what real etcd members say of themselves. */
+@Tag("etcd")
+class RaftOnTheWireIT {
+
+    private static final int KILLS = 20;
+
+    @TempDir(factory = MemoryFolder.class)
+    private Path folder;
+
+    private record View(String leader, long term, long commit) {}
+
+    private static ConditionFactory polling(String what) {
+        return await(what)
+                .atMost(Duration.ofMinutes(3))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(100));
+    }
+
+    private static JsonObject raft(Relay relay) {
+        return relay.status().getAsJsonObject("raft");
+    }
+
+    private static List<JsonObject> objects(JsonObject parent, String name) {
+        return parent.getAsJsonArray(name).asList().stream()
+                .map(JsonElement::getAsJsonObject)
+                .toList();
+    }
+
+    private static View viewOf(EtcdCluster cluster, EtcdMember member) {
+        JsonObject status = cluster.etcdctl(member)
+                .json("endpoint", "status")
+                .getAsJsonArray()
+                .get(0)
+                .getAsJsonObject()
+                .getAsJsonObject("Status");
+        return new View(
+                Long.toHexString(Long.parseUnsignedLong(status.get("leader").getAsString())),
+                status.get("raftTerm").getAsLong(),
+                status.get("raftIndex").getAsLong());
+    }
+
+    private static boolean shows(Relay relay, View view) {
+        JsonObject raft = raft(relay);
+        return raft.has("leader")
+                && raft.has("commit")
+                && view.equals(new View(
+                        raft.get("leader").getAsString(),
+                        raft.get("term").getAsLong(),
+                        raft.get("commit").getAsLong()));
+    }
+
+    /** The delays are printed, and not asserted, because they are mostly those of starting etcdctl and asking the relays. */
+    @ParameterizedTest
+    @EnumSource(names = {"PLAIN_RELAY", "RELAY_EACH"})
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void shouldAgreeWithEtcdctlAndListEachElectionWhenLeadersAreKilled(Topology.Form form) {
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder)) {
+            List<Long> delays = new ArrayList<>();
+            for (int kill = 0; kill < KILLS; kill++) {
+                cluster.etcdctl().run("put", "kills", Integer.toString(kill));
+                EtcdMember old = cluster.leader();
+                String oldId = cluster.idOf(old);
+                List<Relay> relays = new ArrayList<>(cluster.topology().relays());
+                if (form == Topology.Form.RELAY_EACH) {
+                    // No message passes the relay of the killed member.
+                    relays.remove(cluster.members().indexOf(old));
+                }
+                old.process().kill();
+
+                EtcdMember next = cluster.leaderOtherThan(old);
+                Map<View, Long> firstSeen = new HashMap<>();
+                View view = polling("the same leader, term and commit index at the relays")
+                        .ignoreExceptions()
+                        .until(() -> viewOf(cluster, next), told -> {
+                            firstSeen.putIfAbsent(told, System.nanoTime());
+                            return !told.leader().equals(oldId)
+                                    && relays.stream().allMatch(relay -> shows(relay, told));
+                        });
+                delays.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - firstSeen.get(view)));
+                relays.forEach(relay -> assertElection(relay, view));
+
+                old.restart();
+                cluster.awaitHealthy();
+            }
+            System.out.printf(
+                    "%s: equal to etcdctl after at most %d ms, in %d kills: %s%n",
+                    form, Collections.max(delays), KILLS, delays);
+        }
+    }
+
+    private static void assertElection(Relay relay, View view) {
+        assertThat(objects(raft(relay), "elections"))
+                .filteredOn(election -> election.get("outcome").getAsString().equals("won")
+                        && election.get("term").getAsLong() == view.term())
+                .singleElement()
+                .satisfies(election -> {
+                    assertThat(election.get("winner").getAsString()).isEqualTo(view.leader());
+                    assertThat(election.has("initiator")).as("%s", election).isTrue();
+                    assertThat(objects(election, "rounds"))
+                            .anyMatch(round ->
+                                    round.get("candidate").getAsString().equals(view.leader())
+                                            && !round.getAsJsonArray("granted").isEmpty());
+                });
+    }
+
+    /** The field of a follower; -1 while the relay does not know it. */
+    private static double ofFollower(Relay relay, String id, String field) {
+        return objects(raft(relay), "followers").stream()
+                .filter(follower -> follower.get("member").getAsString().equals(id) && follower.has(field))
+                .mapToDouble(follower -> follower.get(field).getAsDouble())
+                .findAny()
+                .orElse(-1);
+    }
+
+    @Test
+    void shouldShowLagAndFireItsAlertWhileAFollowerIsPaused() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), Topology.Form.PLAIN_RELAY, folder);
+                Prometheus prometheus = new Prometheus(
+                        List.of(cluster.topology().relays().get(0).node()), folder.resolve("prometheus"))) {
+            Relay relay = cluster.topology().relays().get(0);
+            EtcdMember leader = cluster.leader();
+            EtcdMember paused = cluster.members().stream()
+                    .filter(member -> member != leader)
+                    .findFirst()
+                    .orElseThrow();
+            String id = cluster.idOf(paused);
+            String alert = "ALERTS{alertname='RafthttpFollowerLags', alertstate='firing', member='%s'}".formatted(id);
+            polling("the follower's match index").until(() -> ofFollower(relay, id, "lagEntries") == 0);
+
+            paused.process().suspend();
+            try {
+                double entries = 0;
+                for (int puts = 0; puts < 3; puts++) {
+                    double before = entries;
+                    polling("a put")
+                            .ignoreExceptions()
+                            .until(() -> cluster.etcdctl(leader).run("put", "key", "value"), "OK"::equals);
+                    entries = polling("more lag").until(() -> ofFollower(relay, id, "lagEntries"), lag -> lag > before);
+                }
+                polling("the alert").until(() -> !prometheus.query(alert).isEmpty());
+                assertThat(ofFollower(relay, id, "lagSeconds")).isGreaterThan(5);
+                System.out.println("while it is paused: " + raft(relay).get("followers"));
+            } finally {
+                paused.process().resume();
+            }
+
+            polling("the end of the lag")
+                    .until(() -> ofFollower(relay, id, "lagEntries") == 0 && ofFollower(relay, id, "lagSeconds") == 0);
+            polling("the end of the alert").until(() -> prometheus.query(alert).isEmpty());
+        }
+    }
+}
