@@ -4,6 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A member in JSON, for the file and the API. Its form is {@code {"name": …, "frontend": URL or [URL…], "target" or
  * "uplink": URL}}.
  */
-record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink) {
+record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink, Optional<Boolean> learner) {
 
     private static final String EITHER_SCHEME = "http(s)";
 
@@ -29,7 +30,7 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
         return new ChangesFile<>(
                 folder.resolve("members.json"),
                 topology.cluster(),
-                (id, json) -> parse(id, json, topology),
+                (id, json) -> parseKept(id, json, topology),
                 member -> of(member, topology));
     }
 
@@ -42,15 +43,38 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
                 member.name(),
                 member.frontends(),
                 nextHop.filter(url -> isDirect),
-                nextHop.filter(url -> !isDirect));
+                nextHop.filter(url -> !isDirect),
+                Optional.of(true).filter(any -> member.learner()));
     }
 
-    /** @throws IllegalArgumentException naming every error, with the value and what is expected */
-    static RelayMember parse(MemberId id, JsonObject json, Topology topology) {
+    /**
+     * Reads the body of a PUT.
+     *
+     * @param known gives what the body may leave out: a member that the cluster lists. Empty for any other
+     * @throws IllegalArgumentException naming every error, with the value and what is expected
+     */
+    static RelayMember parse(MemberId id, JsonObject body, Topology topology, Optional<MemberDocument> known) {
+        JsonObject json = known.map(Documents::object).orElseGet(JsonObject::new);
+        json.remove(topology.nextHopName(id));
+        body.asMap().forEach(json::add);
+        return parse(id, json, topology, body.has("frontend") || known.isEmpty());
+    }
+
+    /** A member that the cluster lists, and that has no route. */
+    static MemberDocument unrouted(MemberId id, String name) {
+        return new MemberDocument(id, name, List.of(), Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /** Reads a member in a file. */
+    static RelayMember parseKept(MemberId id, JsonObject json, Topology topology) {
+        return parse(id, json, topology, false);
+    }
+
+    private static RelayMember parse(MemberId id, JsonObject json, Topology topology, boolean needsFrontend) {
         String hop = topology.nextHopName(id);
         List<String> errors = new ArrayList<>();
         Set<String> unknown = new TreeSet<>(json.keySet());
-        unknown.removeAll(Set.of("id", "name", "frontend", hop));
+        unknown.removeAll(Set.of("id", "name", "frontend", "learner", hop));
         for (String field : unknown) {
             errors.add("\"" + field + "\": expected only name, frontend and " + hop);
         }
@@ -62,7 +86,7 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
         List<URI> frontends = urls("frontend", json.get("frontend"), scheme, errors);
         String hopScheme = topology.allowsEitherScheme() ? EITHER_SCHEME : scheme;
         List<URI> nextHop = urls(hop, json.get(hop), hopScheme, errors);
-        if (frontends.isEmpty() && errors.isEmpty()) {
+        if (needsFrontend && frontends.isEmpty() && errors.isEmpty()) {
             errors.add("frontend: expected at least one " + HttpUrl.expected(scheme));
         }
         if (nextHop.size() != 1 && errors.isEmpty()) {
@@ -74,7 +98,7 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));
         }
-        return new RelayMember(id, name, frontends, nextHop.get(0));
+        return new RelayMember(id, name, frontends, nextHop.get(0), string(json.get("learner")).equals("true"));
     }
 
     private static String string(@Nullable JsonElement element) {

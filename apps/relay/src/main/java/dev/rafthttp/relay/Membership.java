@@ -9,108 +9,253 @@ import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Removal;
 import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The members: at first those of the options, with the changes that were made at run time and kept on disk; later those
- * that the API sets.
+ * The members that the relay routes: at first those of the options or of the state folder, later as the API and the
+ * {@link MembershipWatcher} change them. A change is on disk before it takes effect.
  *
  * <p>One change at a time is made, under this object's lock, which is held while names are looked up, member proxies change
- * and the file is written. Readers take no lock: they see the members either before a change or after it.
+ * and files are written. Readers take no lock: they see the members either before a change or after it.
  */
 final class Membership {
+    /** Each is asked about once after a start. Older ones get a 404, and not the 410 that stops them. */
+    private static final int MAX_FORMER = 32;
+
     private final LogNames names;
     private final Topology topology;
     private final URI api;
     private final int max;
+    private final Set<MemberId> configured;
     private final ChangesFile<RelayMember> file;
+    private final Optional<ClusterFile> learned;
+    private final boolean isNewlyLearned;
     private final MemberProxies proxies;
-    private ChangesFile.Changes<RelayMember> changes;
 
-    /** This map is never changed; a new map replaces it. */
-    private volatile Map<MemberId, RelayMember> members;
+    /**
+     * The former members whose removal has been confirmed in this run. Only these are refused, because a restore from a backup can
+     * bring a member back, and a 410 would stop it.
+     */
+    private final Set<MemberId> confirmed = ConcurrentHashMap.newKeySet();
+
+    private volatile State state;
+    private boolean closed;
+
+    /**
+     * Never changed; a new one replaces it.
+     *
+     * @param changes those that the API has made
+     * @param former the members whose removal a target has confirmed, the oldest first
+     */
+    private record State(
+            Map<MemberId, RelayMember> members, ChangesFile.Changes<RelayMember> changes, Set<MemberId> former) {
+        State with(RelayMember member, ChangesFile.Changes<RelayMember> byApi) {
+            State next = new State(new LinkedHashMap<>(members), byApi, new LinkedHashSet<>(former));
+            next.members.put(member.id(), member);
+            next.former.remove(member.id());
+            return next;
+        }
+
+        State without(MemberId id, ChangesFile.Changes<RelayMember> byApi) {
+            State next = new State(new LinkedHashMap<>(members), byApi, new LinkedHashSet<>(former));
+            next.members.remove(id);
+            return next;
+        }
+
+        ClusterFile.Learned learned() {
+            return new ClusterFile.Learned(members, former);
+        }
+    }
 
     /**
      * @param names gets the names of the members
-     * @throws StateFileException if there is a file of members that cannot be read
+     * @param folder the state folder
+     * @throws StateFileException if a file in it cannot be read
      */
-    Membership(LogNames names, RelayOptions options, ChangesFile<RelayMember> file, MemberProxies proxies) {
+    Membership(LogNames names, RelayOptions options, Path folder, MemberProxies proxies) {
         this.names = names;
         this.topology = options.topology();
         this.api = options.listenNode();
         this.max = options.limits().peers();
-        this.file = file;
+        this.file = MemberDocument.file(folder, topology);
+        this.learned = options.discovery().map(any -> new ClusterFile(folder));
+        this.isNewlyLearned = options.firstList().isPresent();
         this.proxies = proxies;
-        this.changes = file.read();
-        Map<MemberId, RelayMember> all = new LinkedHashMap<>();
-        options.members().forEach(member -> all.put(member.id(), member));
+        Map<MemberId, RelayMember> given = new LinkedHashMap<>();
+        options.members().forEach(member -> given.put(member.id(), member));
+        given.values().forEach(member -> names.put(member.id(), member.name()));
+        configured = Set.copyOf(given.keySet());
+        ChangesFile.Changes<RelayMember> changes = file.read();
+        file.warnOfRemoved(changes, given.keySet());
+        given.putAll(changes.put());
+        Optional<ClusterFile.Learned> kept = learned.flatMap(cluster -> cluster.read(topology));
+        Set<MemberId> former = kept.map(ClusterFile.Learned::former).orElse(Set.of());
+        Map<MemberId, RelayMember> all = new LinkedHashMap<>(given);
+        kept.ifPresent(known -> known.members()
+                .forEach((id, member) -> all.put(id, resumed(member, given.get(id)))));
+        all.keySet().removeIf(id -> changes.removed().contains(id) || former.contains(id));
         all.values().forEach(member -> names.put(member.id(), member.name()));
-        file.warnOfRemoved(changes, all.keySet());
-        all.putAll(changes.put());
-        all.keySet().removeAll(changes.removed());
-        this.members = all;
-        all.values().forEach(member -> names.put(member.id(), member.name()));
+        state = new State(all, changes, former);
+    }
+
+    /** A member as it was learned, except for the name and the next hop that the options or the API give it. */
+    private RelayMember resumed(RelayMember kept, @Nullable RelayMember given) {
+        // One of several targets may have become a frontend since.
+        return given == null || topology.listens(kept).contains(given.nextHop())
+                ? kept
+                : new RelayMember(
+                        kept.id(),
+                        given.hasName() ? given.name() : kept.name(),
+                        kept.frontends(),
+                        given.nextHop(),
+                        kept.learner());
     }
 
     /** Starts the member proxies. */
     synchronized void start() {
+        if (isNewlyLearned) {
+            learned.orElseThrow().write(topology, state.learned());
+        }
         // This must come before any frontend listens.
-        changes.removed().forEach(proxies::remove);
-        proxies.start(members.values());
+        state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id)));
+        proxies.start(state.members.values());
+    }
+
+    /** Waits for a change that is under way. The watcher makes none after this. */
+    synchronized void close() {
+        closed = true;
     }
 
     List<RelayMember> all() {
-        return List.copyOf(members.values());
+        return List.copyOf(state.members.values());
     }
 
     Optional<RelayMember> find(MemberId id) {
-        return Optional.ofNullable(members.get(id));
+        return Optional.ofNullable(state.members.get(id));
     }
 
     /** The member with a name. */
     Optional<MemberId> named(String name) {
-        return members.values().stream()
+        return state.members.values().stream()
                 .filter(member -> member.name().equals(name))
                 .map(RelayMember::id)
                 .findAny();
     }
 
+    /** The members whose removal a target has confirmed, in this run or an earlier one. */
+    Set<MemberId> former() {
+        return state.former;
+    }
+
+    /** Whether a member's requests are answered with 410. */
+    boolean isRefused(MemberId id) {
+        return confirmed.contains(id) || state.changes.removed().contains(id);
+    }
+
+    boolean isSetByApi(MemberId id) {
+        return state.changes.put().containsKey(id);
+    }
+
+    /** Whether people have named a member, in the options or through the API. */
+    boolean isConfigured(MemberId id) {
+        return configured.contains(id) || topology.isLocal(id) || isSetByApi(id);
+    }
+
+    /** Whether a URL leads neither to this relay nor to another member. */
+    boolean isFreeAsNextHop(MemberId id, URI url) {
+        return !Places.reaches(url, api)
+                && all().stream()
+                        .noneMatch(member ->
+                                (!member.id().equals(id) && member.nextHop().equals(url))
+                                        || topology.listens(member).stream()
+                                                .anyMatch(listener -> Places.reaches(url, listener)));
+    }
+
+    /** Why a URL cannot be a frontend of a member; empty if it can, or is one. */
+    Optional<String> obstacleAt(RelayMember member, URI url) {
+        if (topology.isLocal(member.id()) || member.frontends().contains(url)) {
+            return Optional.empty();
+        }
+        if (!url.getScheme().equals(topology.scheme())) {
+            return Optional.of("its peer URL is " + url + ", and the relay listens with " + topology.scheme());
+        }
+        if (Places.reaches(member.nextHop(), url)) {
+            return Optional.of("its peer URL " + url + " is its " + topology.nextHopName(member.id())
+                    + ", so the other members bypass the relay");
+        }
+        try {
+            checkPlaces(member.withFrontends(List.of(url)));
+            MemberProxies.checkCanListen(url);
+            return Optional.empty();
+        } catch (IllegalArgumentException | CannotListenException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
     /**
-     * Adds a member, or changes its name and URLs.
+     * Adds a member, or changes its name and URLs, for the API.
      *
-     * @throws IllegalArgumentException if another member has its name or one of its URLs, a next hop would be this
-     *     relay itself, or there are too many members
+     * @throws IllegalArgumentException if another member has its name or one of its URLs, or a next hop would be this
+     *     relay itself
+     * @throws RefusedRequestException if there are too many members
      * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void put(RelayMember member) {
-        if (!members.containsKey(member.id()) && members.size() >= max) {
+        put(member, state.changes.with(member.id(), member));
+        confirmed.remove(member.id());
+    }
+
+    /**
+     * The same for what the cluster says. Does nothing if the API has changed the member meanwhile.
+     *
+     * @param expected the member as the caller has seen it
+     */
+    synchronized void follow(Optional<RelayMember> expected, RelayMember member) {
+        Optional<RelayMember> present = find(member.id());
+        if (!closed && present.equals(expected) && !present.equals(Optional.of(member)) && !isRefused(member.id())) {
+            put(member, state.changes);
+        }
+    }
+
+    private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
+        int count = state.members.size();
+        if (find(member.id()).isEmpty() && count >= max) {
             throw RefusedRequestException.conflict(
-                    members.size() + 1 + " members: expected at most " + max + ", the limit of --max-peers");
+                    count + 1 + " members: expected at most " + max + ", the limit of --max-peers");
         }
-        for (RelayMember other : members.values()) {
-            if (!other.id().equals(member.id())) {
-                checkDistinct(member, other);
-            }
-        }
-        checkLeadsElsewhere(member);
-        ChangesFile.Changes<RelayMember> next = changes.with(member.id(), member);
-        file.write(next);
+        named(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
+            throw new IllegalArgumentException(
+                    "name \"" + member.name() + "\": expected one that member " + other + " does not have");
+        });
+        checkPlaces(member);
+        State next = state.with(member, changes);
+        save(state, next);
         try {
             putProxy(member);
         } catch (RuntimeException e) {
-            file.write(changes);
+            save(next, state);
             throw e;
         }
-        changes = next;
-        Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
-        all.put(member.id(), member);
-        members = all;
+        state = next;
+    }
+
+    private void save(State before, State after) {
+        if (!after.changes.equals(before.changes)) {
+            file.write(after.changes);
+        }
+        learned.ifPresent(cluster -> cluster.write(topology, after.learned()));
     }
 
     /** The new name holds before the member proxy changes, because certificates are checked by it. */
@@ -124,11 +269,16 @@ final class Membership {
         }
     }
 
-    private void checkDistinct(RelayMember member, RelayMember other) {
-        if (other.name().equals(member.name())) {
-            throw new IllegalArgumentException(
-                    "name \"" + member.name() + "\": expected one that member " + other.id() + " does not have");
+    private void checkPlaces(RelayMember member) {
+        for (RelayMember other : all()) {
+            if (!other.id().equals(member.id())) {
+                checkDistinct(member, other);
+            }
         }
+        checkLeadsElsewhere(member);
+    }
+
+    private void checkDistinct(RelayMember member, RelayMember other) {
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {
                 throw new IllegalArgumentException(
@@ -143,7 +293,7 @@ final class Membership {
         List<URI> frontends = topology.listens(member);
         checkLeadsElsewhere(member, frontends);
         checkLeadsElsewhere(member, List.of(api));
-        for (RelayMember other : members.values()) {
+        for (RelayMember other : all()) {
             if (!other.id().equals(member.id())) {
                 checkLeadsElsewhere(member, topology.listens(other));
                 checkLeadsElsewhere(other, frontends);
@@ -168,17 +318,37 @@ final class Membership {
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void remove(MemberId id) {
-        ChangesFile.Changes<RelayMember> next = changes.without(id);
-        file.write(next);
-        changes = next;
-        Map<MemberId, RelayMember> all = new LinkedHashMap<>(members);
-        all.remove(id);
-        members = all;
-        proxies.remove(id);
+        State next = state.without(id, state.changes.without(id));
+        save(state, next);
+        state = next;
+        proxies.remove(Removal.byApi(id));
+    }
+
+    /**
+     * The same for a member whose removal another one has confirmed.
+     *
+     * @throws StateFileException if the change cannot be written; nothing has changed then
+     */
+    synchronized void removeConfirmed(MemberId id, MemberId witness) {
+        if (closed) {
+            return;
+        }
+        State next = state.without(id, state.changes.forgetting(id));
+        next.former.add(id);
+        if (next.former.size() > MAX_FORMER) {
+            next.former.stream()
+                    .filter(oldest -> !configured.contains(oldest))
+                    .findFirst()
+                    .ifPresent(next.former::remove);
+        }
+        save(state, next);
+        confirmed.add(id);
+        state = next;
+        proxies.remove(Removal.confirmed(id, witness));
     }
 
     @Override
     public String toString() {
-        return "members " + members.values();
+        return "members " + all();
     }
 }

@@ -32,6 +32,7 @@ import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.spi.FileSnapshotStore;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -57,6 +58,7 @@ public final class Relay implements Service {
     private final Optional<FaultInjector> faults;
     private final MemberProxies proxies;
     private final Membership membership;
+    private final Optional<MembershipWatcher> watcher;
     private final History history;
     private final Health health;
     private final ApiServer api;
@@ -92,17 +94,20 @@ public final class Relay implements Service {
                 faults,
                 uploads());
         membership = read(names);
+        watcher = options.discovery()
+                .map(discovery -> new MembershipWatcher(options, discovery, membership, proxies, names, threads));
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
                 traffic.raft(),
                 safety.metrics(RelayMetrics.of(
-                        membership, traffic, proxies, options.limits().encoding())));
+                        membership, this::unrouted, traffic, proxies, options.limits().encoding())));
         history = metricsApi.history(SHOWN);
         health = new Health(proxies::threads);
         RelayApi handler = new RelayApi(
                 options.topology(),
                 membership,
-                new RelayStatus(options.topology(), membership, proxies, traffic, log.run()),
+                id -> watcher.flatMap(cluster -> cluster.nameOf(id)),
+                new RelayStatus(options.topology(), membership, this::unrouted, proxies, traffic, log.run()),
                 events,
                 traffic.tap(),
                 safety,
@@ -110,9 +115,7 @@ public final class Relay implements Service {
                 proxies::uplinks,
                 metricsApi,
                 health,
-                Json.version(MemberProxy.config(
-                                options.members().get(0), options.topology(), options.shutdownGrace(), options.limits())
-                        .build()));
+                Json.version(MemberProxy.DEFAULT_VERSION, MemberProxy.MIN_CLUSTER_VERSION));
         api = new ApiServer(
                 options.listenNode(),
                 options.token(),
@@ -145,7 +148,7 @@ public final class Relay implements Service {
             return new Membership(
                     names,
                     options,
-                    MemberDocument.file(folders.take(Folders.STATE_DIR, options.stateDir()), options.topology()),
+                    folders.take(Folders.STATE_DIR, options.stateDir()),
                     proxies);
         } catch (CannotRunException e) {
             folders.close();
@@ -164,6 +167,7 @@ public final class Relay implements Service {
         api.bind();
         threads.start();
         membership.start();
+        watcher.ifPresent(MembershipWatcher::start);
         history.start();
         health.start();
         api.start();
@@ -217,6 +221,10 @@ public final class Relay implements Service {
         return membership;
     }
 
+    private List<Unrouted> unrouted() {
+        return watcher.map(MembershipWatcher::unrouted).orElse(List.of());
+    }
+
     Traffic traffic() {
         return traffic;
     }
@@ -224,6 +232,8 @@ public final class Relay implements Service {
     @Override
     public void close() {
         health.close();
+        watcher.ifPresent(MembershipWatcher::close);
+        membership.close();
         // Before the member proxies, whose end would otherwise cause an event for every lane.
         events.close();
         traffic.tap().close();

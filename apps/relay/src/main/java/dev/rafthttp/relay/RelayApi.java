@@ -18,6 +18,7 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -34,6 +35,7 @@ final class RelayApi extends Handler.Abstract {
 
     private final Topology topology;
     private final Membership membership;
+    private final Function<MemberId, Optional<String>> listedNames;
     private final RelayStatus status;
     private final EventsApi events;
     private final Tap tap;
@@ -48,12 +50,14 @@ final class RelayApi extends Handler.Abstract {
     private record Members(List<MemberDocument> members) {}
 
     /**
+     * @param listedNames gives the name of a member that the cluster lists
      * @param uplinks gives the transport that sends snapshots over the uplinks, if there is one
      * @param version the response to {@code GET /version}
      */
     RelayApi(
             Topology topology,
             Membership membership,
+            Function<MemberId, Optional<String>> listedNames,
             RelayStatus status,
             EventsApi events,
             Tap tap,
@@ -65,6 +69,7 @@ final class RelayApi extends Handler.Abstract {
             Object version) {
         this.topology = topology;
         this.membership = membership;
+        this.listedNames = listedNames;
         this.status = status;
         this.events = events;
         this.tap = tap;
@@ -131,7 +136,9 @@ final class RelayApi extends Handler.Abstract {
 
         @Override
         protected Object put(MemberId id, JsonObject body) {
-            RelayMember member = MemberDocument.parse(id, body, topology);
+            Optional<MemberDocument> known =
+                    listedNames.apply(id).map(name -> find(id).orElseGet(() -> MemberDocument.unrouted(id, name)));
+            RelayMember member = MemberDocument.parse(id, body, topology, known);
             membership.put(member);
             return MemberDocument.of(member, topology);
         }

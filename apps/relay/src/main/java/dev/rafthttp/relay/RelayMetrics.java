@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -39,7 +40,7 @@ final class RelayMetrics {
         this.traffic = traffic;
     }
 
-    static List<Collector> of(Membership membership, Traffic traffic, MemberProxies proxies, PeerEncoding encoding) {
+    static List<Collector> of(Membership membership, Supplier<List<Unrouted>> unrouted, Traffic traffic, MemberProxies proxies, PeerEncoding encoding) {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
                 metrics.types(
@@ -63,6 +64,10 @@ final class RelayMetrics {
                         "rafthttp_relay_corrupt_streams_total",
                         "Streams of the sender that were closed because their bytes were not frames",
                         DirectionCounts::corruptSum),
+                Collectors.gauge(
+                        "rafthttp_relay_unrouted_members",
+                        "Members of the cluster whose messages cannot pass the relay until somebody acts",
+                        () -> unrouted.get().size()),
                 Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)),
                 Collectors.refusedPeerRequests(() -> sum(proxies, MemberProxy::refusedRequests)),
                 Collectors.nativeBytes(encoding),

@@ -4,6 +4,8 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.MemberList;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.tls.PeerTls;
@@ -17,6 +19,8 @@ import java.util.Optional;
  * The options of a relay, validated.
  *
  * @param members the members, in the order of {@code --initial-cluster}
+ * @param discovery how it follows its cluster; empty if only the API changes the members
+ * @param firstList the members by which it goes until a target responds; see {@link Identity}
  * @param listenNode the URL on which the HTTP API listens
  * @param token the token that requests to the API must have; empty if they need none
  * @param nodeTls TLS of the API; empty if it is not used
@@ -30,6 +34,8 @@ import java.util.Optional;
 public record RelayOptions(
         Topology topology,
         List<RelayMember> members,
+        Optional<DiscoveryOptions> discovery,
+        Optional<MemberList> firstList,
         URI listenNode,
         Optional<TokenFile> token,
         Optional<PeerTls> nodeTls,
@@ -39,7 +45,7 @@ public record RelayOptions(
         Limits limits,
         Experiment experiment,
         Optional<FaultScript> script) {
-    /** Options with the usual folder for uploads. */
+    /** Options with fixed members, and the usual folder for uploads. */
     public RelayOptions(
             Topology topology,
             List<RelayMember> members,
@@ -54,6 +60,8 @@ public record RelayOptions(
         this(
                 topology,
                 members,
+                Optional.empty(),
+                Optional.empty(),
                 listenNode,
                 token,
                 nodeTls,

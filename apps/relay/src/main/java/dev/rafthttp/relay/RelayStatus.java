@@ -16,12 +16,14 @@ import dev.rafthttp.relay.traffic.Traffic;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /** Collects from all parts of a relay what {@code GET /v1/status} answers. Any thread. */
 final class RelayStatus {
     private final Topology topology;
     private final Membership membership;
+    private final Supplier<List<Unrouted>> unrouted;
     private final MemberProxies proxies;
     private final Traffic traffic;
     private final String run;
@@ -42,6 +44,7 @@ final class RelayStatus {
             String run,
             RaftStatus raft,
             List<MemberDocument> members,
+            List<Unrouted> unrouted,
             List<Removal> removed,
             long decodeErrors,
             long corrupt,
@@ -91,9 +94,10 @@ final class RelayStatus {
     }
 
     /** @param run the ID of this run, which its events also have */
-    RelayStatus(Topology topology, Membership membership, MemberProxies proxies, Traffic traffic, String run) {
+    RelayStatus(Topology topology, Membership membership, Supplier<List<Unrouted>> unrouted, MemberProxies proxies, Traffic traffic, String run) {
         this.topology = topology;
         this.membership = membership;
+        this.unrouted = unrouted;
         this.proxies = proxies;
         this.traffic = traffic;
         this.run = run;
@@ -118,6 +122,7 @@ final class RelayStatus {
                 membership.all().stream()
                         .map(member -> MemberDocument.of(member, topology))
                         .toList(),
+                unrouted.get(),
                 proxies.removed(),
                 sum(directions, others, Counts::decodeErrors),
                 sum(directions, others, Counts::corrupt),

@@ -47,7 +47,7 @@ class MembershipTest {
 
     private final LogNames names = new LogNames();
     private final Membership membership =
-            new Membership(names, options, MemberDocument.file(options.stateDir(), options.topology()), proxies);
+            new Membership(names, options, options.stateDir(), proxies);
 
     @AfterEach
     void close() {
@@ -101,7 +101,7 @@ class MembershipTest {
         file().write(ChangesFile.Changes.<RelayMember>none().without(Relays.A).without(Relays.B));
 
         try (LogLines log = LogLines.of(ChangesFile.class)) {
-            assertThat(new Membership(names, options, file(), proxies).all()).isEmpty();
+            assertThat(new Membership(names, options, options.stateDir(), proxies).all()).isEmpty();
 
             assertThat(log.warnings())
                     .singleElement()

@@ -68,6 +68,8 @@ class BlockingCallsTest {
                     "SpooledData"),
             "one thread of the pool at a time",
             List.of("InboundUpload", "PartialFile", "PeerAddresses", "TlsLoader", "UploadFolder"),
+            "the relay's thread for the membership, or the one that starts the relay",
+            List.of("IdentityLookup", "MembershipWatcher", "UplinkDirectory"),
             "the callback's own threads",
             List.of("CallbackPoster"),
             "none: an IP literal",

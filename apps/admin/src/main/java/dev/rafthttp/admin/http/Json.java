@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -44,10 +45,12 @@ public final class Json {
      * @param transport has the versions of etcd
      */
     public static Object version(TransportConfig transport) {
-        return new Versions(
-                transport.serverVersion().toString(),
-                transport.minClusterVersion().toString(),
-                Version.text());
+        return version(transport.serverVersion(), transport.minClusterVersion());
+    }
+
+    /** The same for the versions that are announced and accepted. */
+    public static Object version(ServerVersion announced, ServerVersion lowest) {
+        return new Versions(announced.toString(), lowest.toString(), Version.text());
     }
 
     /** Answers with a document. */

@@ -1,5 +1,7 @@
 package dev.rafthttp.admin.state;
 
+import static dev.rafthttp.admin.state.JsonFile.required;
+
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.ClusterId;
@@ -88,6 +90,13 @@ public final class ChangesFile<M> {
             return copy;
         }
 
+        /** A copy that says nothing about a member. */
+        public Changes<M> forgetting(MemberId id) {
+            Changes<M> copy = without(id);
+            copy.removed.remove(id);
+            return copy;
+        }
+
         private Changes<M> copy() {
             return new Changes<>(new LinkedHashMap<>(put), new LinkedHashSet<>(removed), isWhole);
         }
@@ -133,13 +142,6 @@ public final class ChangesFile<M> {
             changes.removed().add(removed);
         }
         return changes;
-    }
-
-    private static JsonElement required(JsonObject object, String key) {
-        if (!object.has(key)) {
-            throw new IllegalArgumentException("\"" + key + "\" is missing");
-        }
-        return object.get(key);
     }
 
     /**

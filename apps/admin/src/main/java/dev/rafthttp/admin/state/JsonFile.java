@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.state;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
@@ -16,13 +17,13 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** A file with one JSON object, which is always replaced as a whole. Not thread-safe. */
-final class JsonFile {
+public final class JsonFile {
     /** Thousands of members, or tens of thousands of removed ones. */
     private static final int MAX_BYTES = 1 << 20;
 
     private final Path file;
 
-    JsonFile(Path file) {
+    public JsonFile(Path file) {
         this.file = file;
     }
 
@@ -32,7 +33,7 @@ final class JsonFile {
      * @param understand reads the object. May throw whatever Gson and the project's parsers throw
      * @throws StateFileException if the file cannot be understood
      */
-    <T> Optional<T> read(Function<JsonObject, T> understand) {
+    public <T> Optional<T> read(Function<JsonObject, T> understand) {
         try {
             if (!Files.exists(file)) {
                 return Optional.empty();
@@ -52,12 +53,20 @@ final class JsonFile {
         }
     }
 
+    /** A field that the file must have, for the function that {@link #read} calls. */
+    public static JsonElement required(JsonObject object, String key) {
+        if (!object.has(key)) {
+            throw new IllegalArgumentException("\"" + key + "\" is missing");
+        }
+        return object.get(key);
+    }
+
     /**
      * Replaces the file, in one step. The new one is durable when this method returns.
      *
      * @throws StateFileException if it cannot be written
      */
-    void write(Object document) {
+    public void write(Object document) {
         Path temporary = file.resolveSibling(file.getFileName() + ".new");
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));

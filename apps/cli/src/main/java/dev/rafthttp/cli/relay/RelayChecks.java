@@ -19,7 +19,12 @@ import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.relay.Identity;
+import dev.rafthttp.relay.IdentityLookup;
 import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.MemberList;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
@@ -34,17 +39,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the relay's options, each alone and all together, and reports every error. Used once. */
 final class RelayChecks {
+    private static final Pattern ANY_ADDRESS = Pattern.compile("0\\.0\\.0\\.0|\\[[0:]+]");
+
     private final RelayFlags flags;
     private final ValidationErrors errors;
     private final LogNames called;
     private final Set<String> names;
     private final Map<String, List<URI>> frontends;
-    private final Map<String, URI> targets;
+    private final Map<String, List<URI>> targets;
+    private final OptionalInt portOffset;
+    private final List<URI> join;
     private final Map<String, URI> uplinks;
     private final Map<String, MemberId> givenIds;
 
@@ -55,28 +68,66 @@ final class RelayChecks {
         this.called = called;
         this.names = flags.cluster.names();
         this.frontends = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, errors);
-        this.targets = NamedValues.singlePeerUrls(RelayFlags.TARGETS, flags.peering.targets, errors);
+        this.targets = NamedValues.peerUrls(RelayFlags.TARGETS, flags.peering.targets, errors);
+        this.portOffset = portOffset(flags.peering.targetPortOffset, errors);
+        this.join = Stream.ofNullable(flags.peering.join)
+                .flatMap(urls -> Stream.of(urls.split(",", -1)))
+                .flatMap(url -> Values.peerUrl(RelayFlags.JOIN, url.strip(), errors).stream())
+                .toList();
         this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.peering.uplinks, errors);
         this.givenIds = NamedValues.parseSingle(
                 RelayFlags.MEMBER_IDS, flags.cluster.memberIds, MemberId::parse, Values.ID, errors);
     }
 
+    /**
+     * The valid options.
+     *
+     * @param derived the identity that follows from {@code --initial-cluster}; empty if it has to be looked up
+     * @param options completes the options with an identity
+     */
+    record Checked(
+            Optional<Identity> derived,
+            IdentityLookup lookup,
+            Duration grace,
+            Function<Identity, RelayOptions> options) {}
+
+    /** Reads {@code --target-port-offset}. */
+    static OptionalInt portOffset(@Nullable String given, ValidationErrors errors) {
+        if (given == null) {
+            return OptionalInt.empty();
+        }
+        int offset = given.matches("[+-]?\\d{1,5}") ? Integer.parseInt(given) : 0;
+        if (offset == 0 || Math.abs(offset) >= DiscoveryOptions.MAX_PORT) {
+            int most = DiscoveryOptions.MAX_PORT - 1;
+            errors.add(RelayFlags.TARGET_PORT_OFFSET, given, "a number from -" + most + " to " + most + ", and not 0");
+            return OptionalInt.empty();
+        }
+        return OptionalInt.of(offset);
+    }
+
     /** @throws dev.rafthttp.admin.config.ValidationException if there is any error */
-    RelayOptions conclude() {
+    Checked conclude() {
+        boolean follows = Values.bool(RelayFlags.FOLLOW_MEMBERS, flags.cluster.followMembers, errors)
+                .orElse(true);
+        checkForm();
         if (names.isEmpty()) {
-            errors.missing(ClusterOptions.INITIAL_CLUSTER, "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member");
+            checkWaysToLearn(follows);
         } else {
-            checkForm();
+            checkWaysToMembers();
             checkNames();
         }
         Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.peering.listenUplink, errors);
+        Optional<URI> ownUplink = ownUplink(listenUplink);
         Optional<URI> listenNode = flags.api.address(errors);
         Optional<TokenFile> token = flags.api.token(errors);
         Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
         checkPlaces(listenUplink, listenNode);
-        boolean arePlain = PeerTlsOptions.areAllPlain(listeners(listenUplink));
+        // Without a URL of its own to go by, the frontends have the scheme of the targets.
+        Map<String, List<URI>> listeners =
+                names.isEmpty() && listenUplink.isEmpty() ? nextHops() : listeners(listenUplink);
+        boolean arePlain = PeerTlsOptions.areAllPlain(listeners);
         Optional<PeerTls> tls =
-                flags.tls.check(listeners(listenUplink), !PeerTlsOptions.areAllPlain(nextHops()), called::of, errors);
+                flags.tls.check(listeners, !PeerTlsOptions.areAllPlain(nextHops()), called::of, errors);
         flags.tls.checkNextHops(nextHops(), arePlain, errors);
         Optional<URI> forwardProxy = flags.network.forwardProxy(errors);
         Optional<ClusterId> cluster = clusterId();
@@ -93,28 +144,50 @@ final class RelayChecks {
         Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
         Optional<FaultScript> script = errors.isEmpty() ? script(ids) : Optional.empty();
         errors.throwIfAny();
-        Optional<MemberId> local = Optional.ofNullable(flags.cluster.local).map(ids::get);
-        Topology topology = new Topology(
-                cluster.orElseGet(() -> ClusterIdentity.clusterId(ids.values())),
-                local,
-                listenUplink,
-                tls,
-                paths,
-                arePlain,
-                forwardProxy);
-        return new RelayOptions(
-                topology,
-                members(ids, topology),
-                listenNode.orElseThrow(),
-                token,
-                nodeTls,
+        Optional<String> local = Optional.ofNullable(flags.cluster.local);
+        Optional<Identity> derived = Optional.of(ids)
+                .filter(any -> !names.isEmpty())
+                .map(all -> new Identity(
+                        cluster.orElseGet(() -> ClusterIdentity.clusterId(all.values())),
+                        local.map(all::get),
+                        members(all),
+                        Optional.empty()));
+        Object owner = derived.map(known -> known.local().<Object>map(id -> id).orElse(known.cluster()))
+                .orElse(local.orElse("cluster"));
+        Path folder = stateDir.orElseGet(() -> Folders.usual(owner, "relay"));
+        DiscoveryOptions discovery = new DiscoveryOptions(frontends, targets, portOffset, join, ownUplink, DiscoveryOptions.INTERVAL);
+        return new Checked(
+                derived,
+                new IdentityLookup(discovery, local, cluster, tls, forwardProxy, folder),
                 grace,
-                stateDir.orElseGet(
-                        () -> Folders.usual(local.<Object>map(id -> id).orElse(topology.cluster()), "relay")),
-                snapshotDir,
-                limits,
-                script.isPresent() ? experiment.withFaults() : experiment,
-                script);
+                identity -> new RelayOptions(
+                        new Topology(
+                                identity.cluster(), identity.local(), listenUplink, tls, paths, arePlain, forwardProxy),
+                        identity.members(),
+                        Optional.of(discovery).filter(any -> follows),
+                        identity.list(),
+                        listenNode.orElseThrow(),
+                        token,
+                        nodeTls,
+                        grace,
+                        folder,
+                        snapshotDir,
+                        limits,
+                        script.isPresent() ? experiment.withFaults() : experiment,
+                        script));
+    }
+
+    /** The URL that the other relays are told; empty if the relay listens at all addresses, and no option names one. */
+    private Optional<URI> ownUplink(Optional<URI> listenUplink) {
+        Optional<URI> own = Values.peerUrl(RelayFlags.ADVERTISE_UPLINK, flags.peering.advertiseUplink, errors)
+                .or(() -> listenUplink)
+                .filter(url -> !ANY_ADDRESS.matcher(UrlHost.of(url).name()).matches());
+        if (own.isEmpty() && listenUplink.isPresent() && !join.isEmpty()) {
+            errors.missing(
+                    RelayFlags.ADVERTISE_UPLINK,
+                    "the URL at which the other relays reach this one, which " + listenUplink.get() + " is not");
+        }
+        return own;
     }
 
     private long quota() {
@@ -136,14 +209,11 @@ final class RelayChecks {
 
     private void checkForm() {
         if (flags.cluster.local == null) {
-            if (flags.peering.listenUplink != null || flags.peering.uplinks != null) {
-                errors.missing(
-                        RelayFlags.LOCAL,
-                        "a name in " + ClusterOptions.INITIAL_CLUSTER + ", since there is "
-                                + (flags.peering.uplinks == null ? RelayFlags.LISTEN_UPLINK : RelayFlags.UPLINKS));
-            } else {
-                require(RelayFlags.TARGETS, flags.peering.targets, names);
-            }
+            optionOfUplinks()
+                    .ifPresent(option -> errors.missing(
+                            RelayFlags.LOCAL,
+                            (names.isEmpty() ? "the name of a member" : "a name in " + ClusterOptions.INITIAL_CLUSTER)
+                                    + ", since there is " + option));
             if (flags.limits.snapshotRate != null) {
                 errors.add(
                         "--snapshot-rate",
@@ -152,19 +222,98 @@ final class RelayChecks {
             }
             requireUplinks(NetworkOptions.COMPRESSION, flags.network.compression, "zstd");
             requireUplinks(NetworkOptions.CHECKSUMS, flags.network.checksums, "on");
-            return;
-        }
-        if (!names.contains(flags.cluster.local)) {
+        } else if (!names.isEmpty() && !names.contains(flags.cluster.local)) {
             errors.add(RelayFlags.LOCAL, flags.cluster.local, "a name in " + ClusterOptions.INITIAL_CLUSTER);
-            return;
-        }
-        if (flags.peering.listenUplink == null) {
+        } else if (names.isEmpty() && MemberList.name(flags.cluster.local).isEmpty()) {
+            errors.add(RelayFlags.LOCAL, flags.cluster.local, "the name or ID of a member");
+        } else if (flags.peering.listenUplink == null) {
             errors.missing(RelayFlags.LISTEN_UPLINK, HttpUrl.EXPECTED_OF_PEER + ", since there is " + RelayFlags.LOCAL);
         }
-        require(RelayFlags.TARGETS, flags.peering.targets, Set.of(flags.cluster.local));
-        List<String> others = new ArrayList<>(names);
-        others.remove(flags.cluster.local);
-        require(RelayFlags.UPLINKS, flags.peering.uplinks, others);
+    }
+
+    /** The first option given that only a relay beside a member takes. */
+    private Optional<String> optionOfUplinks() {
+        return Stream.of(
+                        flags.peering.uplinks == null ? null : RelayFlags.UPLINKS,
+                        flags.peering.listenUplink == null ? null : RelayFlags.LISTEN_UPLINK,
+                        flags.peering.join == null ? null : RelayFlags.JOIN,
+                        flags.peering.advertiseUplink == null ? null : RelayFlags.ADVERTISE_UPLINK)
+                .flatMap(Stream::ofNullable)
+                .findFirst();
+    }
+
+    /** With {@code --initial-cluster}, the options give the way to each of its members. */
+    private void checkWaysToMembers() {
+        if (flags.peering.join != null) {
+            errors.add(
+                    RelayFlags.JOIN,
+                    flags.peering.join,
+                    "this option only without " + ClusterOptions.INITIAL_CLUSTER
+                            + ", because a relay that joins learns the members");
+        }
+        String local = flags.cluster.local;
+        if (local == null && optionOfUplinks().isEmpty()) {
+            requireTargets(names);
+        } else if (local != null && names.contains(local)) {
+            requireTargets(Set.of(local));
+            List<String> others = new ArrayList<>(names);
+            others.remove(local);
+            if (flags.peering.join == null) {
+                require(RelayFlags.UPLINKS, flags.peering.uplinks, others);
+            }
+        }
+    }
+
+    private void requireTargets(Set<String> direct) {
+        if (flags.peering.targetPortOffset == null) {
+            require(RelayFlags.TARGETS, flags.peering.targets, direct);
+        }
+        for (String name : direct) {
+            if (portOffset.isPresent() && frontends.containsKey(name) && targetOf(name).isEmpty()) {
+                errors.add(
+                        RelayFlags.TARGET_PORT_OFFSET,
+                        String.valueOf(flags.peering.targetPortOffset),
+                        "one that gives " + frontends.get(name) + " a port from 1 to " + DiscoveryOptions.MAX_PORT);
+            }
+        }
+    }
+
+    /** Where a member of {@code --initial-cluster} listens at first. */
+    private Optional<URI> targetOf(String name) {
+        Stream<URI> byRule = portOffset.stream()
+                .boxed()
+                .flatMap(offset -> frontends.getOrDefault(name, List.of()).stream()
+                        .flatMap(url -> DiscoveryOptions.shifted(url, offset).stream()));
+        return Stream.concat(targets.getOrDefault(name, List.of()).stream(), byRule)
+                .findFirst();
+    }
+
+    /** Without {@code --initial-cluster}, the relay needs somebody to ask. */
+    private void checkWaysToLearn(boolean follows) {
+        Stream.of(
+                        follows ? null : RelayFlags.FOLLOW_MEMBERS + "=false",
+                        flags.peering.uplinks == null ? null : RelayFlags.UPLINKS,
+                        flags.cluster.memberIds == null ? null : RelayFlags.MEMBER_IDS,
+                        flags.experiment.faultsScript == null ? null : RelayFlags.FAULTS_SCRIPT)
+                .flatMap(Stream::ofNullable)
+                .forEach(option -> errors.missing(
+                        ClusterOptions.INITIAL_CLUSTER,
+                        "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of every member, since there is " + option));
+        String local = flags.cluster.local;
+        Set<String> given = NamedValues.names(flags.peering.targets);
+        if (local == null && given.isEmpty()) {
+            errors.missing(
+                    RelayFlags.TARGETS,
+                    "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of a running member, or " + ClusterOptions.INITIAL_CLUSTER
+                            + " for a new cluster");
+        } else if (local != null) {
+            if (flags.peering.join == null || flags.peering.targetPortOffset == null) {
+                require(RelayFlags.TARGETS, flags.peering.targets, Set.of(local));
+            }
+            given.stream()
+                    .filter(name -> !name.equals(local))
+                    .forEach(name -> errors.add(RelayFlags.TARGETS, name, "only " + local + ", as in " + RelayFlags.LOCAL));
+        }
     }
 
     private void requireUplinks(String option, @Nullable String given, String value) {
@@ -210,7 +359,8 @@ final class RelayChecks {
     /** The URLs that the relay dials, by the option that gives them. */
     private Map<String, List<URI>> nextHops() {
         Map<String, List<URI>> urls = new LinkedHashMap<>();
-        urls.put(RelayFlags.TARGETS, List.copyOf(targets.values()));
+        urls.put(RelayFlags.TARGETS, targets.values().stream().flatMap(List::stream).toList());
+        urls.put(RelayFlags.JOIN, join);
         urls.put(RelayFlags.UPLINKS, List.copyOf(uplinks.values()));
         return urls;
     }
@@ -225,7 +375,11 @@ final class RelayChecks {
                 urls.forEach(url -> take(taken, url, ClusterOptions.INITIAL_CLUSTER));
             }
         });
-        targets.forEach((name, url) -> notTaken(taken, url, RelayFlags.TARGETS, name));
+        targets.forEach((name, urls) -> urls.forEach(url -> notTaken(taken, url, RelayFlags.TARGETS, name)));
+        frontends.keySet().stream()
+                .filter(name -> !targets.containsKey(name) && isDirect(name))
+                .forEach(name ->
+                        targetOf(name).ifPresent(url -> notTaken(taken, url, RelayFlags.TARGET_PORT_OFFSET, name)));
         uplinks.forEach((name, url) -> notTaken(taken, url, RelayFlags.UPLINKS, name));
     }
 
@@ -283,10 +437,14 @@ final class RelayChecks {
                 });
     }
 
-    private List<RelayMember> members(Map<String, MemberId> ids, Topology topology) {
+    private boolean isDirect(String name) {
+        return flags.cluster.local == null || flags.cluster.local.equals(name);
+    }
+
+    private List<RelayMember> members(Map<String, MemberId> ids) {
         List<RelayMember> members = new ArrayList<>();
         ids.forEach((name, id) -> {
-            URI nextHop = Objects.requireNonNull((topology.isDirect(id) ? targets : uplinks).get(name));
+            URI nextHop = isDirect(name) ? targetOf(name).orElseThrow() : Objects.requireNonNull(uplinks.get(name));
             members.add(new RelayMember(id, name, frontends.getOrDefault(name, List.of()), nextHop));
         });
         return members;

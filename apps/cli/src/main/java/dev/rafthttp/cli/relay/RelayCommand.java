@@ -6,6 +6,7 @@ import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.ServiceCommand;
+import dev.rafthttp.relay.PendingRelay;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.ScriptedRelay;
@@ -59,7 +60,15 @@ public final class RelayCommand extends ServiceCommand {
 
     @Override
     protected Supplier<Service> check(ValidationErrors found, LogNames names) {
-        RelayOptions options = new RelayChecks(flags, found, names).conclude();
+        RelayChecks.Checked checked = new RelayChecks(flags, found, names).conclude();
+        if (checked.derived().isEmpty()) {
+            return () -> new PendingRelay(
+                    checked.lookup(),
+                    checked.options().andThen(learned -> new Relay(names, learned)),
+                    checked.grace(),
+                    stop);
+        }
+        RelayOptions options = checked.options().apply(checked.derived().get());
         return () -> {
             Relay relay = new Relay(names, options);
             return options.script()

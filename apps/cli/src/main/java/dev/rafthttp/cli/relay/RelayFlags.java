@@ -20,6 +20,10 @@ final class RelayFlags {
     static final String LOCAL = "--local";
     static final String LISTEN_UPLINK = "--listen-uplink";
     static final String UPLINKS = "--uplinks";
+    static final String TARGET_PORT_OFFSET = "--target-port-offset";
+    static final String JOIN = "--join";
+    static final String ADVERTISE_UPLINK = "--advertise-uplink";
+    static final String FOLLOW_MEMBERS = "--follow-members";
     static final String MEMBER_IDS = "--member-ids";
     static final String CLUSTER_ID = "--cluster-id";
     static final String FORWARD_PATHS = "--forward-paths";
@@ -57,25 +61,52 @@ final class RelayFlags {
         @Option(
                 names = MEMBER_IDS,
                 paramLabel = "a=HEX,…",
-                description = "IDs that cannot be derived, of members that joined later; needs --cluster-id")
+                description = "with --initial-cluster and --cluster-id, the IDs that cannot be derived (default: none)")
         @Nullable String memberIds;
 
-        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the cluster's ID (default: derived)")
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the only cluster to accept (default: derived from --initial-cluster, or else learned)")
         @Nullable String clusterId;
 
         @Option(
                 names = LOCAL,
                 paramLabel = "NAME",
-                description = "the member this relay stands beside (default: none, it stands in front of all of them)")
+                description = "the name or ID of the member that this relay stands beside (default: none, it stands in front of all of them)")
         @Nullable String local;
+
+        @Option(
+                names = FOLLOW_MEMBERS,
+                paramLabel = "true|false",
+                arity = "0..1",
+                fallbackValue = "true",
+                description = "follow the members that the targets list; false: only the API changes them (default true)")
+        @Nullable String followMembers;
     }
 
     static final class Peering {
         @Option(
                 names = TARGETS,
                 paramLabel = "a=REAL,…",
-                description = "where each member really listens for peers; with --local, that member's")
+                description = "where each member really listens for peers; with --local, that member's. Of several"
+                        + " URLs for one name, the relay takes the one that responds")
         @Nullable String targets;
+
+        @Option(
+                names = TARGET_PORT_OFFSET,
+                paramLabel = "N",
+                description = "a member also may listen at its peer URL with N added to the port (default: no such rule)")
+        @Nullable String targetPortOffset;
+
+        @Option(
+                names = JOIN,
+                paramLabel = "URL,…",
+                description = "with --local and without --initial-cluster, the uplink of a relay that runs already")
+        @Nullable String join;
+
+        @Option(
+                names = ADVERTISE_UPLINK,
+                paramLabel = "URL",
+                description = "with --local, the URL that it tells the other relays (default: --listen-uplink)")
+        @Nullable String advertiseUplink;
 
         @Option(
                 names = LISTEN_UPLINK,
@@ -86,7 +117,7 @@ final class RelayFlags {
         @Option(
                 names = UPLINKS,
                 paramLabel = "b=URL,…",
-                description = "with --local, where the relay of each other member listens for uplinks")
+                description = "with --local and --initial-cluster, where the relay of each other member listens for uplinks")
         @Nullable String uplinks;
 
         @Option(

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RelayChecksTest {
@@ -39,6 +40,11 @@ class RelayChecksTest {
     }
 
     private RelayOptions conclude() {
+        RelayChecks.Checked checked = check();
+        return checked.options().apply(checked.derived().orElseThrow());
+    }
+
+    private RelayChecks.Checked check() {
         return new RelayChecks(flags, new ValidationErrors(), new LogNames()).conclude();
     }
 
@@ -122,6 +128,61 @@ class RelayChecksTest {
                 .extracting(RelayMember::id)
                 .extracting(MemberId::toString)
                 .containsExactly("2d1b1a9e7e94b7cb", "2d6ad8dfaeaf7635", "1234abcd");
+    }
+
+    @Test
+    void shouldAddTheOffsetToThePortWhenAMemberHasNoTarget() {
+        flags.peering.targets = "b=http://127.0.0.1:9";
+        flags.peering.targetPortOffset = "-1000";
+
+        assertThat(conclude().members())
+                .extracting(member -> member.nextHop().getPort())
+                .containsExactly(10380, 9, 10382);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 'a number from -65534 to 65534, and not 0'",
+        "ten, a number from",
+        "54154, one that gives [http://127.0.0.1:11382] a port from 1 to 65535",
+        "2, a URL where the relay does not listen"
+    })
+    void shouldSayWhatIsExpectedWhenTheOffsetIsWrong(String offset, String expected) {
+        flags.peering.targets = null;
+        flags.peering.targetPortOffset = offset;
+
+        assertThat(errors()).singleElement().asString().contains("--target-port-offset", expected);
+    }
+
+    @Test
+    void shouldLookTheClusterUpWhenARelayJoins() {
+        besideB();
+        flags.peering.uplinks = null;
+        flags.peering.join = "http://10.0.0.1:2480";
+        assertThat(errors()).singleElement().asString().contains("--join", "only without --initial-cluster");
+
+        flags.cluster.initialCluster = null;
+        flags.peering.listenUplink = "http://0.0.0.0:2480";
+        assertThat(errors()).singleElement().asString().startsWith("--advertise-uplink is missing");
+
+        flags.peering.advertiseUplink = "http://b:2480";
+        assertThat(check().derived()).isEmpty();
+        assertThat(check().lookup().discovery().ownUplink()).contains(URI.create("http://b:2480"));
+        assertThat(check().lookup().stateDir()).isEqualTo(Path.of("./b.rafthttp/relay"));
+    }
+
+    @Test
+    void shouldAskForSomebodyToLearnFromWhenThereIsNoInitialCluster() {
+        flags.cluster.initialCluster = null;
+        flags.peering.targets = null;
+        flags.cluster.followMembers = "false";
+
+        assertThat(errors())
+                .containsExactly(
+                        "--initial-cluster is missing: expected NAME=http(s)://HOST:PORT of every member, since there"
+                                + " is --follow-members=false",
+                        "--targets is missing: expected NAME=http(s)://HOST:PORT of a running member, or"
+                                + " --initial-cluster for a new cluster");
     }
 
     private void speakTls() {

@@ -10,6 +10,7 @@ import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,9 +29,6 @@ import org.slf4j.LoggerFactory;
  * member proxy to B. This holds in both forms of a relay.
  */
 final class Couplings {
-    /** What the proxy of a member announces until the member has announced its own version. */
-    static final ServerVersion UNTOLD = new ServerVersion(3, 6, 0);
-
     private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
 
     private final Topology topology;
@@ -162,7 +160,7 @@ final class Couplings {
 
         @Override
         public Optional<ServerVersion> announcedVersion() {
-            return Optional.of(versionOf(proxied).orElse(UNTOLD));
+            return Optional.of(versionOf(proxied).orElse(MemberProxy.DEFAULT_VERSION));
         }
 
         @Override
@@ -197,7 +195,7 @@ final class Couplings {
             @Override
             public void versionAnnounced(ServerVersion version) {
                 ServerVersion before = versions.put(peer, version);
-                if (!version.equals(before == null ? UNTOLD : before)) {
+                if (!version.equals(before == null ? MemberProxy.DEFAULT_VERSION : before)) {
                     versionChanged(peer);
                 }
             }

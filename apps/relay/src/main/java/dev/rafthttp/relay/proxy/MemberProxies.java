@@ -18,6 +18,7 @@ import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.snapshot.UploadRefusedException;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.faults.PostFaults;
@@ -31,6 +32,9 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +54,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import org.eclipse.jetty.server.Request;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +86,7 @@ public final class MemberProxies implements AutoCloseable {
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
     private final Optional<FileSnapshotStore> uploads;
+    private Optional<Request.Handler> relays = Optional.empty();
 
     /**
      * @param log receives the events
@@ -130,6 +136,25 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
+    /** Lets a handler answer what other relays ask at the uplink. Call before {@link #start}. */
+    public synchronized void serveRelays(Request.Handler directory) {
+        relays = Optional.of(directory);
+    }
+
+    /**
+     * Binds a URL, and releases it again.
+     *
+     * @throws CannotListenException if it cannot be bound
+     */
+    public static void checkCanListen(URI url) {
+        UrlHost host = UrlHost.of(url);
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.bind(new InetSocketAddress(host.name(), host.port()));
+        } catch (IOException e) {
+            throw new CannotListenException(url, e);
+        }
+    }
+
     /**
      * Starts with these members.
      *
@@ -167,6 +192,7 @@ public final class MemberProxies implements AutoCloseable {
                         crossing,
                         instance ->
                                 all().stream().anyMatch(each -> each.instance().equals(instance))),
+                relays.filter(directory -> topology.isLocal(member.id())),
                 couplings,
                 events,
                 threads,
@@ -197,11 +223,12 @@ public final class MemberProxies implements AutoCloseable {
         }
         events.memberPut(member, proxy == null);
         LOG.info(
-                "member {} ({}) is at {}, next hop {}",
+                "member {} ({}) is at {}, next hop {}{}",
                 member.id(),
                 member.name(),
                 member.frontends(),
-                member.nextHop());
+                member.nextHop(),
+                member.learner() ? ", as a learner" : "");
     }
 
     private void add(RelayMember member) {
@@ -218,8 +245,8 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     /** Removes a member: it has no member proxy from now on, and is told that it has been removed. */
-    public synchronized void remove(MemberId member) {
-        Removal removal = Removal.byApi(member);
+    public synchronized void remove(Removal removal) {
+        MemberId member = removal.member();
         if (removed.putIfAbsent(member, removal) == null) {
             events.memberRemoved(removal);
         }
@@ -239,7 +266,7 @@ public final class MemberProxies implements AutoCloseable {
         return new ArrayList<>(proxies.values());
     }
 
-    /** The members that the API has removed, and those of which another member last said so; in the order of their IDs. */
+    /** The members that are refused as removed, and those of which another member last said so; in the order of their IDs. */
     public List<Removal> removed() {
         Map<MemberId, Removal> all = new TreeMap<>(couplings.removals());
         all.putAll(removed);

@@ -48,6 +48,12 @@ import org.eclipse.jetty.util.Callback;
  * frontend. Changed by {@link MemberProxies} only, under its lock; messages are sent from any thread.
  */
 public final class MemberProxy implements AutoCloseable {
+    /** The etcd version that a proxy announces until its member has announced its own. */
+    public static final ServerVersion DEFAULT_VERSION = new ServerVersion(3, 6, 0);
+
+    /** The lowest etcd version that a proxy accepts. WIRE: etcd's {@code MinClusterVersion}. */
+    public static final ServerVersion MIN_CLUSTER_VERSION = new ServerVersion(3, 0, 0);
+
     private final Topology topology;
     private final PeerPaths paths;
     private final Couplings couplings;
@@ -78,6 +84,7 @@ public final class MemberProxy implements AutoCloseable {
      * @param member the member that it proxies
      * @param callback takes the messages that its streams bring
      * @param faults made in what is posted to it
+     * @param relays answers other relays; empty unless the member is the local one
      * @param couplings decide when its streams open and close
      * @param events are told what its frontend refuses, and of its snapshots
      * @param threads shared by all member proxies
@@ -91,6 +98,7 @@ public final class MemberProxy implements AutoCloseable {
             RaftCallback callback,
             PostFaults faults,
             Snapshots snapshots,
+            Optional<Request.Handler> relays,
             Couplings couplings,
             RelayEvents events,
             RelayThreads threads,
@@ -105,7 +113,8 @@ public final class MemberProxy implements AutoCloseable {
                 .executor(threads.pool())
                 .scheduler(threads.timer())
                 .build();
-        this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
+        PeerPaths ofMembers = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
+        this.paths = relays.isPresent() ? ofMembers.withRelays() : ofMembers;
         ListeningTransport.Builder builder = ListeningTransport.builder(config, callback)
                 .listeners(traffic.streamsOf(member.id()))
                 .listeners(List.of(events.snapshotsOf(member.id())))
@@ -125,7 +134,7 @@ public final class MemberProxy implements AutoCloseable {
                 () -> new ClusterCheck(
                         config.clusterId(),
                         config.minClusterVersion(),
-                        version().orElse(Couplings.UNTOLD)),
+                        version().orElse(DEFAULT_VERSION)),
                 limits.access().unauthenticated(),
                 threads,
                 relay,
@@ -135,7 +144,7 @@ public final class MemberProxy implements AutoCloseable {
                 snapshots.uplink(),
                 transport.tls(),
                 topology.forwardProxyTo(member.id()));
-        Handler routed = new Router(paths, servlets, certified(forwarder));
+        Handler routed = new Router(paths, servlets, relays, certified(forwarder));
         Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
         Handler watched = new RefusalWatch(
                 member.id(), paths, traffic::isKnown, events, sender -> heard(sender, traffic), guarded);
@@ -160,37 +169,43 @@ public final class MemberProxy implements AutoCloseable {
         return switch (paths.routeOf(request).kind()) {
             case STREAM, MESSAGE, SNAPSHOT, UPLOAD ->
                 Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
-            case PEER_API -> true;
+            case PEER_API, RELAYS -> true;
             case EXTRA, REFUSED -> false;
         };
     }
 
-    /** Gives streams and uploads to the transport, and all other requests to the forwarder. */
+    /** Gives streams and uploads to the transport, the questions of relays to their handler, and all other requests to the forwarder. */
     private static final class Router extends Handler.Sequence {
         private final PeerPaths paths;
         private final Handler transport;
+        private final Optional<Request.Handler> relays;
         private final Handler others;
 
-        Router(PeerPaths paths, Handler transport, Handler others) {
+        Router(PeerPaths paths, Handler transport, Optional<Request.Handler> relays, Handler others) {
             super(transport, others);
             this.paths = paths;
             this.transport = transport;
+            this.relays = relays;
             this.others = others;
         }
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            Route.Kind kind = paths.routeOf(request).kind();
-            return (kind == Route.Kind.STREAM || kind == Route.Kind.UPLOAD ? transport : others)
-                    .handle(request, response, callback);
+            Request.Handler handler = switch (paths.routeOf(request).kind()) {
+                case STREAM, UPLOAD -> transport;
+                case RELAYS -> relays.orElseThrow();
+                case MESSAGE, SNAPSHOT, PEER_API, EXTRA, REFUSED -> others;
+            };
+            return handler.handle(request, response, callback);
         }
     }
 
     /** The configuration of the transport that proxies a member. */
-    public static TransportConfig.Builder config(RelayMember member, Topology topology, Duration grace, Limits limits) {
+    private static TransportConfig.Builder config(RelayMember member, Topology topology, Duration grace, Limits limits) {
         TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
-                .serverVersion(Couplings.UNTOLD)
+                .serverVersion(DEFAULT_VERSION)
+                .minClusterVersion(MIN_CLUSTER_VERSION)
                 .closeTimeout(grace);
         limits.applyTo(config);
         if (!topology.isLocal(member.id())) {

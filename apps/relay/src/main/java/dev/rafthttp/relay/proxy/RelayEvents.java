@@ -37,7 +37,7 @@ public final class RelayEvents implements Coupling.Listener {
     private final Repeated<Refusal, String> refusals;
 
     private record Member(
-            MemberId member, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink) {}
+            MemberId member, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink, boolean learner) {}
 
     private record MemberRemoved(MemberId member, Optional<MemberId> toldBy, String reason) {}
 
@@ -122,7 +122,7 @@ public final class RelayEvents implements Coupling.Listener {
                                 total)));
     }
 
-    /** A member was added, or has another frontend or next hop. */
+    /** A member was added, promoted, or has another name, frontend or next hop. */
     void memberPut(RelayMember member, boolean isNew) {
         Optional<URI> nextHop = Optional.of(member.nextHop());
         boolean isDirect = topology.isDirect(member.id());
@@ -133,7 +133,8 @@ public final class RelayEvents implements Coupling.Listener {
                         member.name(),
                         member.frontends(),
                         nextHop.filter(url -> isDirect),
-                        nextHop.filter(url -> !isDirect)));
+                        nextHop.filter(url -> !isDirect),
+                        member.learner()));
     }
 
     /** The relay treats a member as removed from now on. */

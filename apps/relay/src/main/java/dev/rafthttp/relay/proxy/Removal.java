@@ -6,8 +6,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A member that has been removed. If the relay's API says so, all its requests are refused until it is put again. If another member
- * says so, the relay refuses nothing by itself, and only passes each such response on.
+ * A member that has been removed. If the relay's API says so, or a target confirms it, all its requests are refused. If another member
+ * only says so in a response, the relay refuses nothing by itself, and passes each such response on.
  *
  * @param toldBy the member that said so; empty if the relay's API did
  * @param since when
@@ -16,8 +16,14 @@ import java.util.Optional;
 public record Removal(MemberId member, Optional<MemberId> toldBy, Instant since, String reason) {
 
     /** By the API, in this run or an earlier one. */
-    static Removal byApi(MemberId member) {
+    public static Removal byApi(MemberId member) {
         return new Removal(member, Optional.empty(), Instant.now(), "DELETE /v1/members/" + member);
+    }
+
+    /** By a target of the relay, when it was asked. */
+    public static Removal confirmed(MemberId member, MemberId witness) {
+        return new Removal(
+                member, Optional.of(witness), Instant.now(), "member " + witness + " has confirmed the removal");
     }
 
     static Removal told(MemberId member, RemovedMemberException cause) {

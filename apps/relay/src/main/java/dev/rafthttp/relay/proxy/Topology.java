@@ -58,6 +58,11 @@ public record Topology(
         return tls.isPresent() && areListenersPlain;
     }
 
+    /** Whether the relay can dial a URL with this scheme. */
+    public boolean allowsNextHop(URI url) {
+        return allowsEitherScheme() || url.getScheme().equals(scheme());
+    }
+
     /** The forward proxy on the way to a member's next hop. */
     Optional<URI> forwardProxyTo(MemberId id) {
         return forwardProxy.filter(url -> !isLocal(id));

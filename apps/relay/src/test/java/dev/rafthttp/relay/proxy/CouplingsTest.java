@@ -158,7 +158,7 @@ class CouplingsTest {
     @Test
     void shouldTellTheOtherRelayWhenTheMemberAnnouncesAnotherVersion() {
         couplings.met(Relays.A, Relays.B);
-        assertThat(ofA.announcedVersion()).contains(Couplings.UNTOLD);
+        assertThat(ofA.announcedVersion()).contains(MemberProxy.DEFAULT_VERSION);
 
         couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(OLD);
         assertThat(ofA.announcedVersion()).contains(OLD);

@@ -1,0 +1,126 @@
+package dev.rafthttp.relay;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.state.JsonFile;
+import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The file {@code cluster.json}, in which a relay keeps what it has learned. With it the relay starts while all its targets are down.
+ * Not thread-safe.
+ */
+final class ClusterFile {
+    private final Path path;
+    private final JsonFile file;
+
+    /**
+     * What a relay has learned.
+     *
+     * @param members all that it routes
+     * @param former those whose removal a member has confirmed, the oldest first
+     */
+    record Learned(Map<MemberId, RelayMember> members, Set<MemberId> former) {}
+
+    private record Kept(ClusterId cluster, Optional<MemberId> local, List<MemberDocument> members, Set<MemberId> former) {}
+
+    ClusterFile(Path folder) {
+        path = folder.resolve("cluster.json");
+        file = new JsonFile(path);
+    }
+
+    /**
+     * The identity of the relay that wrote the file; empty if there is no file.
+     *
+     * @param local the name or ID of the member that it must have been beside; empty if it must have been alone
+     * @param cluster which it must have had; empty: any
+     * @throws StateFileException if the file cannot be understood, or is that of another relay
+     */
+    Optional<Identity> identity(Optional<String> local, Optional<ClusterId> cluster) {
+        return file.read(json -> {
+            Optional<MemberId> kept = localIn(json);
+            Optional<String> name = array(json, "members").stream()
+                    .map(JsonElement::getAsJsonObject)
+                    .filter(member -> kept.equals(Optional.of(MemberId.parse(text(member, "id")))))
+                    .map(member -> text(member, "name"))
+                    .findAny();
+            if (!local.equals(name) && !local.equals(kept.map(MemberId::toString))) {
+                throw foreign(place(name), place(local));
+            }
+            return new Identity(cluster.orElse(clusterIn(json)), kept, List.of(), Optional.empty());
+        });
+    }
+
+    /**
+     * Reads the file; empty if there is none.
+     *
+     * @throws StateFileException if the file cannot be understood, or is that of another relay
+     */
+    Optional<Learned> read(Topology topology) {
+        return file.read(json -> {
+            if (!clusterIn(json).equals(topology.cluster())) {
+                throw foreign("of cluster " + clusterIn(json), "of cluster " + topology.cluster());
+            }
+            if (!localIn(json).equals(topology.local())) {
+                throw foreign(place(localIn(json)), place(topology.local()));
+            }
+            Map<MemberId, RelayMember> members = new LinkedHashMap<>();
+            for (JsonElement each : array(json, "members")) {
+                MemberId id = MemberId.parse(text(each.getAsJsonObject(), "id"));
+                members.put(id, MemberDocument.parseKept(id, each.getAsJsonObject(), topology));
+            }
+            Set<MemberId> former = new LinkedHashSet<>();
+            array(json, "former").forEach(id -> former.add(MemberId.parse(id.getAsString())));
+            return new Learned(members, former);
+        });
+    }
+
+    /**
+     * Replaces the file, in one step, durably.
+     *
+     * @throws StateFileException if it cannot be written
+     */
+    void write(Topology topology, Learned learned) {
+        List<MemberDocument> members = learned.members().values().stream()
+                .map(member -> MemberDocument.of(member, topology))
+                .toList();
+        file.write(new Kept(topology.cluster(), topology.local(), members, learned.former()));
+    }
+
+    private static ClusterId clusterIn(JsonObject json) {
+        return ClusterId.parse(text(json, "cluster"));
+    }
+
+    private static Optional<MemberId> localIn(JsonObject json) {
+        return Optional.ofNullable(json.get("local")).map(id -> MemberId.parse(id.getAsString()));
+    }
+
+    private static String text(JsonObject json, String key) {
+        return JsonFile.required(json, key).getAsString();
+    }
+
+    private static List<JsonElement> array(JsonObject json, String key) {
+        return JsonFile.required(json, key).getAsJsonArray().asList();
+    }
+
+    private static String place(Optional<?> local) {
+        return local.map(member -> "beside member " + member).orElse("that is alone");
+    }
+
+    private StateFileException foreign(String found, String expected) {
+        return new StateFileException(
+                path,
+                "is of a relay " + found + ", not of one " + expected
+                        + ": use another --state-dir, or move the file away");
+    }
+}

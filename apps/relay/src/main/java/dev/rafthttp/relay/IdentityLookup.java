@@ -1,0 +1,165 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.ListedMember;
+import dev.rafthttp.relay.discovery.MemberList;
+import dev.rafthttp.relay.discovery.MemberListClient;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.threads.RelayThreads;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the {@link Identity} of a relay that has no {@code --initial-cluster}: in its state folder, at its targets, or, while its
+ * member cannot start without it, at the relays that it joins. Used by the thread that starts the relay.
+ *
+ * @param local the name or ID of the member beside the relay; empty if it is alone
+ * @param cluster the only one that is accepted; empty: any
+ */
+public record IdentityLookup(
+        DiscoveryOptions discovery,
+        Optional<String> local,
+        Optional<ClusterId> cluster,
+        Optional<PeerTls> tls,
+        Optional<URI> forwardProxy,
+        Path stateDir) {
+    private static final Logger LOG = LoggerFactory.getLogger(IdentityLookup.class);
+
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    /** Nobody has given the answer yet. */
+    private static final class NotYetException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        NotYetException(String why) {
+            super(why);
+        }
+    }
+
+    /**
+     * Asks until it knows, and logs what it waits for.
+     *
+     * @return empty if the latch has reached 0 first
+     * @throws StateFileException if the state cannot be read, or is that of another relay
+     */
+    public Optional<Identity> await(CountDownLatch stop) throws InterruptedException {
+        Optional<Identity> kept = new ClusterFile(stateDir).identity(local, cluster);
+        if (kept.isPresent()) {
+            return kept;
+        }
+        try (RelayThreads threads = new RelayThreads();
+                MemberListClient client = new MemberListClient(tls, forwardProxy, local.isEmpty(), threads)) {
+            threads.start();
+            String logged = "";
+            do {
+                try {
+                    return Optional.of(ask(client));
+                } catch (NotYetException e) {
+                    String why = String.valueOf(e.getMessage());
+                    if (!why.equals(logged)) {
+                        LOG.warn("the relay waits to learn its cluster, and listens nowhere until then: {}", why);
+                    }
+                    logged = why;
+                }
+            } while (!stop.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
+            return Optional.empty();
+        }
+    }
+
+    private Identity ask(MemberListClient client) throws NotYetException {
+        List<MemberListClient.Reply> replies = new ArrayList<>(all(discovery.targets().values().stream()
+                .flatMap(List::stream)
+                .map(target -> client.askTarget(target, Optional.empty()))));
+        if (replies.stream().allMatch(reply -> reply.list().isEmpty())) {
+            replies.addAll(all(discovery.join().stream()
+                    .map(uplink -> client.askRelay(uplink, Optional.empty(), Optional.empty()))));
+        }
+        Set<ClusterId> clusters = replies.stream()
+                .flatMap(reply -> reply.list().stream())
+                .map(MemberList::cluster)
+                .filter(found -> cluster.orElse(found).equals(found))
+                .collect(Collectors.toSet());
+        if (clusters.size() != 1) {
+            throw new NotYetException(describe(replies) + "; expected the members of "
+                    + cluster.map(id -> "cluster " + id).orElse("one cluster"));
+        }
+        // A stale list most often lacks the newest member.
+        MemberList list = replies.stream()
+                .flatMap(reply -> reply.of(clusters.iterator().next()).stream())
+                .max(Comparator.comparingInt(each -> each.members().size()))
+                .orElseThrow();
+        return local.isPresent() ? beside(local.get(), list) : alone(list);
+    }
+
+    private static List<MemberListClient.Reply> all(Stream<CompletableFuture<MemberListClient.Reply>> asked) {
+        return asked.toList().stream().map(CompletableFuture::join).toList();
+    }
+
+    private static String describe(List<MemberListClient.Reply> replies) {
+        return replies.stream()
+                .map(reply -> reply.url()
+                        + reply.list()
+                                .map(list -> " belongs to cluster " + list.cluster())
+                                .orElse(": " + reply.failure()))
+                .collect(Collectors.joining("; "));
+    }
+
+    private Identity alone(MemberList list) throws NotYetException {
+        if (list.members().stream()
+                .noneMatch(member -> discovery.targets().keySet().stream().anyMatch(member::isCalled))) {
+            throw new NotYetException("--targets names none of the members: " + describe(list));
+        }
+        return new Identity(list.cluster(), Optional.empty(), List.of(), Optional.of(list));
+    }
+
+    private Identity beside(String name, MemberList list) throws NotYetException {
+        List<ListedMember> found =
+                list.members().stream().filter(member -> member.isCalled(name)).toList();
+        if (found.isEmpty()) {
+            // WIRE: "etcdctl member add" does not send the name. A member publishes it when it has joined.
+            found = list.members().stream()
+                    .filter(member -> member.name().isEmpty()
+                            && (member.uplink().isEmpty() || member.uplink().equals(discovery.ownUplink())))
+                    .toList();
+        }
+        if (found.size() != 1) {
+            throw new NotYetException("--local " + name + " fits " + found.size() + " members: " + describe(list)
+                    + (found.isEmpty() ? "; expected \"etcdctl member add\"" : "; expected the member's ID"));
+        }
+        ListedMember member = found.get(0);
+        URI target = discovery.targetsOf(name, member).stream()
+                .findFirst()
+                .orElseThrow(() -> new NotYetException(
+                        "--target-port-offset gives no port for the peer URLs " + member.peerUrls()));
+        return new Identity(
+                list.cluster(),
+                Optional.of(member.id()),
+                List.of(new RelayMember(member.id(), name, member.peerUrls(), target, member.learner())),
+                Optional.of(list));
+    }
+
+    private static String describe(MemberList list) {
+        return "cluster " + list.cluster() + " has "
+                + list.members().stream()
+                        .map(member -> member.name().orElse("a member without a name") + " (" + member.id() + ")")
+                        .collect(Collectors.joining(", "));
+    }
+}

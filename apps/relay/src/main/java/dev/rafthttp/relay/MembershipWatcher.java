@@ -1,0 +1,349 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.relay.discovery.Announcement;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.ListedMember;
+import dev.rafthttp.relay.discovery.MemberList;
+import dev.rafthttp.relay.discovery.MemberListClient;
+import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.relay.threads.RelayThreads;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link Membership} equal to what the relay's own targets list at {@code /members}; docs/adr/0050. A list may be stale, so
+ * each rule is safe with any old one:
+ *
+ * <ul>
+ *   <li>A member that any target lists is added, unless it has been removed.
+ *   <li>The frontends of a member are the URLs at which any target looks for it.
+ *   <li>Absence from a list removes nobody. It makes the relay ask that target, and only its 410 does.
+ * </ul>
+ *
+ * <p>One round follows the other on a thread of its own, which owns the state and blocks. Any thread may read the results.
+ */
+final class MembershipWatcher implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipWatcher.class);
+
+    /** etcd logs each question about a removal, so one that it denies is repeated ever less often, up to this many rounds apart. */
+    private static final int MAX_BACKOFF_ROUNDS = 64;
+
+    private final Topology topology;
+    private final DiscoveryOptions discovery;
+    private final Membership membership;
+    private final LogNames names;
+    private final Fixes fixes;
+    private final SystemScheduler rounds = new SystemScheduler("relay-membership");
+    private final MemberListClient client;
+    private final Optional<UplinkDirectory> uplinks;
+    private final LogLimiter failures = new LogLimiter(System::nanoTime);
+
+    /** For how many rounds a target has not listed a member. */
+    private Map<Absence, Integer> absences = Map.of();
+
+    /** The targets that respond for another cluster, and why that is wrong. */
+    private final Map<MemberId, String> foreign = new HashMap<>();
+
+    private volatile Map<MemberId, ListedMember> listed = Map.of();
+    private volatile List<Unrouted> unrouted = List.of();
+    private volatile boolean closed;
+
+    private record Absence(RelayMember witness, MemberId member) {}
+
+    /** Why a member has no route. */
+    private static final class NoRouteException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private final String fix;
+
+        NoRouteException(String reason, String fix) {
+            super(reason);
+            this.fix = fix;
+        }
+    }
+
+    /** @param threads shared, and neither started nor stopped here */
+    MembershipWatcher(
+            RelayOptions options,
+            DiscoveryOptions discovery,
+            Membership membership,
+            MemberProxies proxies,
+            LogNames names,
+            RelayThreads threads) {
+        this.topology = options.topology();
+        this.discovery = discovery;
+        this.membership = membership;
+        this.names = names;
+        fixes = new Fixes(options, discovery);
+        client = new MemberListClient(
+                topology.tls(), topology.forwardProxy(), topology.local().isEmpty(), threads);
+        uplinks = topology.local()
+                .map(local ->
+                        new UplinkDirectory(topology, discovery, membership, proxies, client, names, () -> listed));
+        uplinks.ifPresent(proxies::serveRelays);
+        options.firstList().ifPresent(list -> listed = merged(List.of(list)));
+    }
+
+    /** Routes the members that the relay was started with, and then follows the cluster. */
+    void start() {
+        if (!listed.isEmpty()) {
+            route();
+        }
+        rounds.repeat(this::roundOrLog, 0, discovery.interval().toNanos());
+    }
+
+    /** The members that the relay knows of and cannot route. */
+    List<Unrouted> unrouted() {
+        return unrouted;
+    }
+
+    /** What a member is called, if the cluster lists it. */
+    Optional<String> nameOf(MemberId id) {
+        return Optional.ofNullable(listed.get(id)).map(member -> name(member, Optional.empty()));
+    }
+
+    private void roundOrLog() {
+        try {
+            round();
+        } catch (RuntimeException e) {
+            long suppressed = closed ? -1 : failures.acquire();
+            if (suppressed >= 0) {
+                LOG.error(
+                        "the relay cannot follow its cluster: {}; {} more since the last such line",
+                        Failures.brief(e),
+                        suppressed);
+            }
+        }
+    }
+
+    /** Asks all targets, and acts on what they say. */
+    void round() {
+        Map<RelayMember, MemberList> lists = askTargets();
+        if (!lists.isEmpty()) {
+            removeConfirmed(lists);
+            Map<MemberId, ListedMember> all = merged(lists.values());
+            // After a restore from a backup a former member is one again, and then in every list.
+            all.keySet()
+                    .removeIf(id -> membership.former().contains(id)
+                            && (membership.isRefused(id)
+                                    || lists.values().stream()
+                                            .anyMatch(list -> list.find(id).isEmpty())));
+            listed = all;
+        }
+        route();
+    }
+
+    private Map<RelayMember, MemberList> askTargets() {
+        Map<RelayMember, CompletableFuture<MemberListClient.Reply>> asked = new LinkedHashMap<>();
+        for (RelayMember member : membership.all()) {
+            if (topology.isDirect(member.id())) {
+                asked.put(member, client.askTarget(member.nextHop(), Optional.of(member.id())));
+            }
+        }
+        foreign.clear();
+        Map<RelayMember, MemberList> lists = new LinkedHashMap<>();
+        asked.forEach((member, pending) -> {
+            MemberListClient.Reply reply = pending.join();
+            Optional<MemberList> list = reply.of(topology.cluster());
+            if (list.isPresent()) {
+                lists.put(member, list.get());
+            } else if (!switchTarget(member)) {
+                String why = "its target " + reply.url() + ": " + reply.whyNotOf(topology.cluster());
+                LOG.debug("no list from member {}, at {}", member.id(), why);
+                reply.list().ifPresent(other -> foreign.put(member.id(), why));
+            }
+        });
+        return lists;
+    }
+
+    /** Takes another of a member's possible targets, if the member has moved there. */
+    private boolean switchTarget(RelayMember member) {
+        if (membership.isSetByApi(member.id())) {
+            return false;
+        }
+        for (URI target : targetsOf(member.name(), entryOf(member))) {
+            if (!target.equals(member.nextHop())
+                    && client.askTarget(target, Optional.of(member.id()))
+                            .join()
+                            .of(topology.cluster())
+                            .isPresent()) {
+                membership.follow(Optional.of(member), member.withNextHop(target));
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private ListedMember entryOf(RelayMember member) {
+        return listed.getOrDefault(
+                member.id(),
+                new ListedMember(member.id(), Optional.empty(), member.frontends(), false, Optional.empty()));
+    }
+
+    private List<URI> targetsOf(String name, ListedMember member) {
+        return discovery.targetsOf(name, member).stream()
+                .filter(url -> topology.allowsNextHop(url) && membership.isFreeAsNextHop(member.id(), url))
+                .toList();
+    }
+
+    /**
+     * Asks the targets about the members that they do not list. A member is no witness of its own removal: a leader applies it first,
+     * and the others still need its messages to learn that it is committed.
+     */
+    private void removeConfirmed(Map<RelayMember, MemberList> lists) {
+        Set<MemberId> known = new LinkedHashSet<>(membership.former());
+        membership.all().forEach(member -> known.add(member.id()));
+        known.removeIf(id -> topology.isLocal(id) || membership.isRefused(id));
+        Map<Absence, Integer> counted = new LinkedHashMap<>();
+        lists.forEach((witness, list) -> known.stream()
+                .filter(id -> !id.equals(witness.id()) && list.find(id).isEmpty())
+                .map(id -> new Absence(witness, id))
+                .forEach(absence -> counted.put(absence, absences.getOrDefault(absence, 0) + 1)));
+        absences = counted;
+        counted.forEach((absence, count) -> {
+            // Not in the first round: a member that replays its log, or applies a moment later, needs no question.
+            boolean isDue = count > 1 && (Integer.bitCount(count) == 1 || count % MAX_BACKOFF_ROUNDS == 0);
+            if (isDue
+                    && !membership.isRefused(absence.member())
+                    && client.confirmsRemoval(absence.witness(), topology.cluster(), absence.member())
+                            .join()) {
+                membership.removeConfirmed(absence.member(), absence.witness().id());
+            }
+        });
+    }
+
+    /** Every member of any list, at all its URLs. No promotion is undone, so one list that says "voter" is enough. */
+    private static Map<MemberId, ListedMember> merged(Collection<MemberList> lists) {
+        Map<MemberId, ListedMember> all = new LinkedHashMap<>();
+        lists.forEach(list -> list.members()
+                .forEach(member -> all.merge(
+                        member.id(),
+                        member,
+                        (one, other) -> new ListedMember(
+                                one.id(),
+                                one.name().or(other::name),
+                                Stream.concat(one.peerUrls().stream(), other.peerUrls().stream())
+                                        .distinct()
+                                        .toList(),
+                                one.learner() && other.learner(),
+                                Optional.empty()))));
+        return all;
+    }
+
+    private void route() {
+        uplinks.ifPresent(UplinkDirectory::exchange);
+        Map<MemberId, Unrouted> found = new LinkedHashMap<>();
+        for (ListedMember member : listed.values()) {
+            try {
+                route(member);
+            } catch (NoRouteException e) {
+                String name = name(member, membership.find(member.id()));
+                found.put(
+                        member.id(),
+                        new Unrouted(member.id(), name, member.peerUrls(), String.valueOf(e.getMessage()), e.fix));
+            }
+        }
+        foreign.forEach((id, why) -> membership
+                .find(id)
+                .ifPresent(member -> found.put(
+                        id, new Unrouted(id, member.name(), entryOf(member).peerUrls(), why, fixes.putNextHop(id)))));
+        found.values().stream()
+                .filter(member -> !unrouted.contains(member))
+                .forEach(member -> LOG.warn(
+                        "member {} cannot be routed: {}. This fixes it: {}", member.id(), member.reason(), member.fix()));
+        unrouted = List.copyOf(found.values());
+    }
+
+    private void route(ListedMember member) throws NoRouteException {
+        Optional<RelayMember> present = membership.find(member.id());
+        if (membership.isRefused(member.id())) {
+            throw new NoRouteException(
+                    "it was deleted through the API, and the cluster still lists it", fixes.putNextHop(member.id()));
+        }
+        RelayMember before = present.isPresent() ? present.get() : withoutFrontends(member);
+        RelayMember named = new RelayMember(
+                member.id(), name(member, Optional.of(before)), before.frontends(), before.nextHop(), member.learner());
+        List<String> obstacles = new ArrayList<>();
+        List<URI> frontends = new ArrayList<>();
+        for (URI url : member.peerUrls()) {
+            membership.obstacleAt(named, url).ifPresentOrElse(obstacles::add, () -> frontends.add(url));
+        }
+        try {
+            membership.follow(present, frontends.isEmpty() ? named : named.withFrontends(frontends));
+        } catch (RefusedRequestException e) {
+            throw new NoRouteException(
+                    String.valueOf(e.getMessage()), "rafthttp relay OPTIONS --max-peers " + listed.size());
+        } catch (IllegalArgumentException | CannotListenException e) {
+            throw new NoRouteException(String.valueOf(e.getMessage()), fixes.putNextHop(member.id()));
+        }
+        if (frontends.isEmpty()) {
+            throw new NoRouteException(
+                    obstacles.isEmpty() ? "it has no peer URL with http or https" : obstacles.get(0),
+                    fixes.freePeerUrl(member, named.frontends(), listed.values()));
+        }
+    }
+
+    /** Finds the next hop of a member that is new to the relay. */
+    private RelayMember withoutFrontends(ListedMember member) throws NoRouteException {
+        MemberId id = member.id();
+        String name = name(member, Optional.empty());
+        if (topology.isDirect(id)) {
+            names.put(id, name);
+            URI target = targetsOf(name, member).stream()
+                    .findFirst()
+                    .orElseThrow(() -> new NoRouteException(
+                            "neither --targets nor --target-port-offset gives it a free target", fixes.putNextHop(id)));
+            return new RelayMember(id, name, List.of(), target);
+        }
+        UplinkDirectory directory = uplinks.orElseThrow();
+        Announcement claim = directory
+                .verified(member)
+                .orElseThrow(() -> new NoRouteException(directory.whyNone(id), fixes.startRelay(id)));
+        // The name by which its certificate was checked.
+        return new RelayMember(id, names.of(id), List.of(), claim.uplink());
+    }
+
+    /** The name that the options or the API have given, else the cluster's, else a guess, else the ID. */
+    private String name(ListedMember member, Optional<RelayMember> present) {
+        Optional<String> known = present.filter(RelayMember::hasName).map(RelayMember::name);
+        return Stream.of(
+                        known.filter(name -> membership.isConfigured(member.id())),
+                        member.name(),
+                        known,
+                        discovery.initialNameOf(member))
+                .flatMap(Optional::stream)
+                .filter(name -> membership.named(name).orElse(member.id()).equals(member.id()))
+                .findFirst()
+                .orElse(member.id().toString());
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        rounds.close();
+        client.close();
+    }
+}

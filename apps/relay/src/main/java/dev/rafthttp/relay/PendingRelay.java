@@ -1,0 +1,45 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.admin.config.Service;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
+
+/** A relay that has to learn its {@link Identity} before it can be made. Started and closed by one thread. */
+public final class PendingRelay implements Service {
+    private final IdentityLookup lookup;
+    private final Function<Identity, Relay> make;
+    private final Duration grace;
+    private final CountDownLatch stop;
+    private Optional<Relay> relay = Optional.empty();
+
+    /** @param stop ends the wait when it is counted down */
+    public PendingRelay(IdentityLookup lookup, Function<Identity, Relay> make, Duration grace, CountDownLatch stop) {
+        this.lookup = lookup;
+        this.make = make;
+        this.grace = grace;
+        this.stop = stop;
+    }
+
+    /** Returns when the relay runs, or was told to stop. */
+    @Override
+    public void start() {
+        try {
+            relay = lookup.await(stop).map(make);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        relay.ifPresent(Relay::start);
+    }
+
+    @Override
+    public Duration grace() {
+        return grace;
+    }
+
+    @Override
+    public void close() {
+        relay.ifPresent(Relay::close);
+    }
+}

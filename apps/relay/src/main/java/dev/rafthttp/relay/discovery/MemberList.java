@@ -1,0 +1,140 @@
+package dev.rafthttp.relay.discovery;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.json.StrictJson;
+import dev.rafthttp.internal.util.LogText;
+import java.math.BigInteger;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members of a cluster, as one member or relay knows them. It may be stale, and nothing in it says how stale. Immutable.
+ */
+public record MemberList(ClusterId cluster, List<ListedMember> members) {
+    /** About a thousand members. */
+    public static final int MAX_BYTES = 256 << 10;
+
+    /** Names go into options, logs and commands for a shell. */
+    private static final Pattern NAME = Pattern.compile("\\w[\\w.:@+-]{0,252}");
+
+    /** WIRE: etcd's {@code membership.Member}, whose ID is a decimal number. Only relays add {@code uplink}. */
+    private record Entry(
+            BigInteger id, Optional<String> name, List<URI> peerURLs, boolean isLearner, Optional<URI> uplink) {}
+
+    public MemberList {
+        members = List.copyOf(members);
+    }
+
+    /**
+     * Reads the response to {@code GET /members}.
+     *
+     * @throws IllegalArgumentException if it has another form
+     */
+    static MemberList parse(ClusterId cluster, byte[] body) {
+        return new MemberList(cluster, members(StrictJson.parse(ByteBuffer.wrap(body)), "id"));
+    }
+
+    /**
+     * Reads what {@code etcdctl member list -w json} prints.
+     *
+     * @throws IllegalArgumentException if it has another form
+     */
+    public static MemberList parseEtcdctl(byte[] output) {
+        JsonObject all = object("the output", StrictJson.parse(ByteBuffer.wrap(output)));
+        return new MemberList(
+                new ClusterId(id(object("header", all.get("header")), "cluster_id")),
+                members(all.get("members"), "ID"));
+    }
+
+    private static List<ListedMember> members(@Nullable JsonElement array, String idField) {
+        Map<MemberId, ListedMember> members = new LinkedHashMap<>();
+        for (JsonElement element : elements("the members", array)) {
+            JsonObject json = object("a member", element);
+            ListedMember member = new ListedMember(
+                    new MemberId(id(json, idField)),
+                    name(text(json.get("name"))),
+                    elements("peerURLs", json.get("peerURLs")).stream()
+                            .flatMap(url -> url(text(url)).stream())
+                            .toList(),
+                    text(json.get("isLearner")).equals("true"),
+                    url(text(json.get("uplink"))));
+            if (members.put(member.id(), member) != null) {
+                throw new IllegalArgumentException("member " + member.id() + " is listed twice");
+            }
+        }
+        return List.copyOf(members.values());
+    }
+
+    private static JsonObject object(String what, @Nullable JsonElement element) {
+        if (element instanceof JsonObject object) {
+            return object;
+        }
+        throw new IllegalArgumentException(what + ": expected a JSON object");
+    }
+
+    /** WIRE: Go writes an empty list as null, or leaves it out. */
+    private static List<JsonElement> elements(String what, @Nullable JsonElement element) {
+        if (element == null || element.isJsonNull()) {
+            return List.of();
+        }
+        if (element instanceof JsonArray array) {
+            return array.asList();
+        }
+        throw new IllegalArgumentException(what + ": expected a JSON array");
+    }
+
+    private static long id(JsonObject json, String field) {
+        String text = text(json.get(field));
+        try {
+            return Long.parseUnsignedLong(text);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(
+                    field + " " + LogText.quoted(text) + ": expected a decimal number of 64 bits", e);
+        }
+    }
+
+    private static String text(@Nullable JsonElement element) {
+        return element != null && element.isJsonPrimitive() ? element.getAsString() : "";
+    }
+
+    /** The text as the name of a member; empty if it cannot be one. */
+    public static Optional<String> name(String text) {
+        return Optional.of(text).filter(NAME.asMatchPredicate());
+    }
+
+    /** Empty for what no relay can use, such as etcd's {@code unix://}. One such URL must not hide all other members. */
+    private static Optional<URI> url(String text) {
+        try {
+            return Optional.of(HttpUrl.parsePeer(text));
+        } catch (IllegalArgumentException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    public Optional<ListedMember> find(MemberId id) {
+        return members.stream().filter(member -> member.id().equals(id)).findAny();
+    }
+
+    /** The members in the form of {@code GET /members}, to be written in JSON. */
+    public Object document() {
+        return members.stream()
+                .map(member -> new Entry(
+                        new BigInteger(Long.toUnsignedString(member.id().value())),
+                        member.name(),
+                        member.peerUrls(),
+                        member.learner(),
+                        member.uplink()))
+                .toList();
+    }
+}

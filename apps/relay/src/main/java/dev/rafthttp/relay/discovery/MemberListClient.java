@@ -1,0 +1,228 @@
+package dev.rafthttp.relay.discovery;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.client.connector.ForwardProxy;
+import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.tls.TlsFilesException;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.relay.forwarding.PeerPaths;
+import dev.rafthttp.relay.proxy.MemberProxy;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.threads.RelayThreads;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.client.CompletableResponseListener;
+import org.eclipse.jetty.client.ContentResponse;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.eclipse.jetty.util.thread.Scheduler;
+
+/** Asks members and other relays for their lists of members. Used by one thread at a time; any thread may close it. */
+public final class MemberListClient implements AutoCloseable {
+    /** A member that hangs delays what the others have to say by this long. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** No member has this ID. */
+    private static final String NOBODY = "0";
+
+    /** The tag of a request to whoever listens. A certificate is not compared with it. */
+    private static final MemberId ANYBODY = new MemberId(1);
+
+    private final Optional<PeerTls> tls;
+    private final Optional<URI> forwardProxy;
+    private final boolean isAlone;
+    private final RelayThreads threads;
+    private final SystemScheduler timer;
+
+    /** Made when first needed. Guarded by this, as is {@link #closed}. */
+    private final Map<Way, HttpClient> clients = new HashMap<>();
+
+    private boolean closed;
+
+    /** @param isBound whether the certificate must be that of a given member, and not only of the host */
+    private record Way(boolean isBound, Optional<URI> forwardProxy) {}
+
+    /**
+     * What was asked, and what came of it.
+     *
+     * @param list empty if there was no response, or a wrong one
+     * @param from the member beside the relay that has responded
+     * @param failure why there is no list
+     */
+    public record Reply(URI url, Optional<MemberList> list, Optional<MemberId> from, String failure) {
+        /** The list, if it is of this cluster. */
+        public Optional<MemberList> of(ClusterId cluster) {
+            return list.filter(found -> found.cluster().equals(cluster));
+        }
+
+        /** Why there is no list of this cluster. */
+        public String whyNotOf(ClusterId cluster) {
+            return list.map(found -> "it belongs to cluster " + found.cluster() + ", not to " + cluster)
+                    .orElse(failure);
+        }
+    }
+
+    /**
+     * @param isAlone whether targets are behind the forward proxy, as uplinks always are
+     * @param threads shared, and neither started nor stopped here
+     */
+    public MemberListClient(
+            Optional<PeerTls> tls,
+            Optional<URI> forwardProxy,
+            boolean isAlone,
+            RelayThreads threads) {
+        this.tls = tls;
+        this.forwardProxy = forwardProxy;
+        this.isAlone = isAlone;
+        this.threads = threads;
+        this.timer = new SystemScheduler(threads.timer());
+    }
+
+    /**
+     * Asks a target. Never completes exceptionally.
+     *
+     * @param member whose certificate it must have; empty if that is not known yet
+     */
+    public CompletableFuture<Reply> askTarget(URI target, Optional<MemberId> member) {
+        return list(target, request(target, Protocol.MEMBERS_PATH, member, isAlone));
+    }
+
+    /**
+     * Asks another relay. Never completes exceptionally.
+     *
+     * @param member whose certificate it must have; empty if that is not known
+     * @param own is told to it
+     */
+    public CompletableFuture<Reply> askRelay(URI uplink, Optional<MemberId> member, Optional<Announcement> own) {
+        Request request = request(uplink, PeerPaths.RELAYS_PATH, member, true);
+        own.ifPresent(told -> told.parameters().forEach(request.method(HttpMethod.POST)::param));
+        return list(uplink, request);
+    }
+
+    /**
+     * Whether a target confirms that a member has been removed; false if it does not respond.
+     *
+     * <p>WIRE: etcd remembers removed IDs for ever, and answers their requests for a stream with 410. A member that is merely behind
+     * answers 404. It checks the addressee last, so a request that names none never opens a stream.
+     */
+    public CompletableFuture<Boolean> confirmsRemoval(RelayMember witness, ClusterId cluster, MemberId member) {
+        Request request = request(
+                        witness.nextHop(),
+                        Protocol.pullPath(StreamType.MESSAGE, member),
+                        Optional.of(witness.id()),
+                        isAlone)
+                .headers(headers -> headers.put(Protocol.CLUSTER_ID, cluster.toString())
+                        .put(Protocol.SERVER_FROM, member.toString())
+                        .put(Protocol.SERVER_VERSION, MemberProxy.DEFAULT_VERSION.toString())
+                        .put(Protocol.MIN_CLUSTER_VERSION, MemberProxy.MIN_CLUSTER_VERSION.toString())
+                        .put(Protocol.RAFT_TO, NOBODY));
+        return send(request)
+                .handle((response, failure) -> failure == null
+                        && Refusal.meaning(
+                                        Refusal.Asked.STREAM,
+                                        cluster,
+                                        response.getHeaders()::get,
+                                        response.getStatus(),
+                                        "")
+                                == Refusal.Meaning.REMOVED);
+    }
+
+    private Request request(URI url, String path, Optional<MemberId> member, boolean isProxied) {
+        Way way = new Way(member.isPresent() && tls.isPresent(), forwardProxy.filter(proxy -> isProxied));
+        return AnyHostClient.closingOnRefusal(client(way).newRequest(url.resolve(path)))
+                .tag(member.orElse(ANYBODY))
+                .timeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static CompletableFuture<ContentResponse> send(Request request) {
+        return new CompletableResponseListener(request, MemberList.MAX_BYTES).send();
+    }
+
+    private static CompletableFuture<Reply> list(URI url, Request request) {
+        return send(request)
+                .thenApply(response -> reply(url, response))
+                .exceptionally(failure ->
+                        new Reply(url, Optional.empty(), Optional.empty(), Failures.brief(Failures.cause(failure))));
+    }
+
+    private static Reply reply(URI url, ContentResponse response) {
+        String cluster = response.getHeaders().get(Protocol.CLUSTER_ID);
+        if (response.getStatus() != HttpStatus.OK_200 || cluster == null) {
+            return new Reply(
+                    url,
+                    Optional.empty(),
+                    Optional.empty(),
+                    "it answered " + response.getStatus() + ", and not with the members of a cluster");
+        }
+        return new Reply(
+                url,
+                Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())),
+                Optional.ofNullable(response.getHeaders().get(Protocol.SERVER_FROM))
+                        .map(MemberId::parse),
+                "");
+    }
+
+    private synchronized HttpClient client(Way way) {
+        if (closed) {
+            throw new CancellationException("the client is closed");
+        }
+        return clients.computeIfAbsent(way, this::start);
+    }
+
+    private HttpClient start(Way way) {
+        Optional<TlsReloader> files =
+                tls.map(given -> reloader(way.isBound() ? given : given.boundBy(MemberBinding.NONE)));
+        HttpClientTransportOverHTTP connections = ClientTls.transport(files);
+        connections.getClientConnector().setSelectors(1);
+        HttpClient http = new AnyHostClient(connections);
+        Scheduler scheduler = threads.newJettyScheduler();
+        http.setExecutor(threads.pool());
+        http.setScheduler(scheduler);
+        http.setSocketAddressResolver(new PeerAddresses(threads.pool(), scheduler, TIMEOUT));
+        http.setConnectTimeout(TIMEOUT.toMillis());
+        http.setFollowRedirects(false);
+        http.setUserAgentField(null);
+        way.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
+        LifeCycle.start(http);
+        files.ifPresent(TlsReloader::start);
+        return http;
+    }
+
+    private TlsReloader reloader(PeerTls files) {
+        try {
+            return new TlsReloader(files, timer, threads.pool());
+        } catch (TlsFilesException e) {
+            throw new CannotRunException("the files of TLS cannot be used: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        timer.close();
+        clients.values().forEach(http -> LifeCycle.stop(http));
+    }
+}

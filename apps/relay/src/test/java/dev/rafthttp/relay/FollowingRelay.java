@@ -1,0 +1,113 @@
+package dev.rafthttp.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Collectors;
+
+/** A relay that follows its cluster in quick rounds, and that a test can restart on the same state. */
+final class FollowingRelay implements AutoCloseable {
+    private final LogNames names;
+    private final RelayOptions options;
+    private Relay relay;
+
+    FollowingRelay(LogNames names, Topology topology, DiscoveryOptions discovery, Identity identity, Path state) {
+        this.names = names;
+        options = new RelayOptions(
+                topology,
+                identity.members(),
+                Optional.of(discovery),
+                identity.list(),
+                Relays.freeUrl(),
+                Optional.empty(),
+                Optional.empty(),
+                Duration.ofSeconds(2),
+                state,
+                Optional.empty(),
+                Limits.OF_JVM,
+                Experiment.NONE,
+                Optional.empty());
+        relay = new Relay(names, options);
+        relay.start();
+    }
+
+    static DiscoveryOptions discovery(
+            Map<String, List<URI>> targets, OptionalInt offset, List<URI> join, Optional<URI> ownUplink) {
+        return new DiscoveryOptions(Map.of(), targets, offset, join, ownUplink, Duration.ofMillis(10));
+    }
+
+    /** The identity that {@code --initial-cluster} gives. */
+    static Identity derived(Topology topology, RelayMember... members) {
+        return new Identity(topology.cluster(), topology.local(), List.of(members), Optional.empty());
+    }
+
+    void restart() {
+        relay.close();
+        relay = new Relay(names, options);
+        relay.start();
+    }
+
+    Optional<RelayMember> member(MemberId id) {
+        return relay.membership().find(id);
+    }
+
+    RelayMember awaitMember(MemberId id) {
+        return await().until(() -> member(id), Optional::isPresent).orElseThrow();
+    }
+
+    List<JsonObject> status(String field) {
+        return Relays.status(options).getAsJsonArray(field).asList().stream()
+                .map(JsonElement::getAsJsonObject)
+                .toList();
+    }
+
+    /** Waits until a member is unrouted for a reason with these words, and returns the fix. */
+    String awaitUnrouted(MemberId id, String words) {
+        await().untilAsserted(() -> assertThat(unrouted(id, "reason")).contains(words));
+        return unrouted(id, "fix");
+    }
+
+    private String unrouted(MemberId id, String field) {
+        return status("unrouted").stream()
+                .filter(member -> member.get("id").getAsString().equals(id.toString()))
+                .map(member -> member.get(field).getAsString())
+                .collect(Collectors.joining());
+    }
+
+    URI api() {
+        return options.listenNode();
+    }
+
+    /** The whole response of its API. */
+    String request(String methodAndPath, String body) {
+        try (RawConnection api = RawConnection.to(api())) {
+            return api.send(methodAndPath + " HTTP/1.0\nContent-Type: application/json\nContent-Length: "
+                                    + body.length() + "\n\n" + body)
+                            .head()
+                    + api.rest();
+        }
+    }
+
+    @Override
+    public void close() {
+        relay.close();
+    }
+}

@@ -1,0 +1,258 @@
+package dev.rafthttp.relay;
+
+import static dev.rafthttp.relay.fixture.ListingMember.added;
+import static dev.rafthttp.relay.fixture.ListingMember.voter;
+import static dev.rafthttp.relay.fixture.Relays.A;
+import static dev.rafthttp.relay.fixture.Relays.B;
+import static dev.rafthttp.relay.fixture.Relays.C;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.ListedMember;
+import dev.rafthttp.relay.fixture.ListingMember;
+import dev.rafthttp.relay.fixture.RawConnection;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A relay in front of members a and b, whose lists a test writes. */
+class MembershipWatcherIT {
+    private static final int OFFSET = -1;
+
+    private final ListingMember a = new ListingMember(Relays.freeUrl());
+    private final ListingMember b = new ListingMember(Relays.freeUrl());
+    private final ListedMember listedA = voter(A, Relays.freeUrl());
+    private final ListedMember listedB = voter(B, Relays.freeUrl());
+    private final URI otherTargetOfB = Relays.freeUrl();
+    private final URI frontendOfC = Relays.freeUrl();
+
+    @TempDir
+    private Path state;
+
+    private FollowingRelay relay;
+
+    private DiscoveryOptions discovery(OptionalInt offset) {
+        return FollowingRelay.discovery(
+                Map.of("member-a", List.of(a.url()), "member-b", List.of(b.url(), otherTargetOfB)),
+                offset,
+                List.of(),
+                Optional.empty());
+    }
+
+    private void start(OptionalInt offset) {
+        bothList(listedA, listedB);
+        Identity identity = FollowingRelay.derived(
+                Relays.alone(),
+                Relays.member(A, listedA.peerUrls().get(0), a.url()),
+                Relays.member(B, listedB.peerUrls().get(0), b.url()));
+        relay = new FollowingRelay(new LogNames(), Relays.alone(), discovery(offset), identity, state);
+    }
+
+    private void bothList(ListedMember... members) {
+        a.lists(members);
+        b.lists(members);
+    }
+
+    @AfterEach
+    void close() {
+        if (relay != null) {
+            relay.close();
+        }
+        a.close();
+        b.close();
+    }
+
+    private String streamOfBAtA() {
+        try (RawConnection client = RawConnection.to(listedA.peerUrls().get(0))) {
+            return client.send(Relays.streamRequest()).head();
+        }
+    }
+
+    @Test
+    void shouldFollowAMemberWhenItIsAddedPromotedAndMoved() {
+        start(OptionalInt.empty());
+        a.lists(listedA, listedB, added(C, frontendOfC));
+        URI target = Relays.freeUrl();
+
+        assertThat(relay.awaitUnrouted(C, "--target-port-offset"))
+                .isEqualTo("curl -X PUT -H 'Content-Type: application/json' " + relay.api()
+                        + "/v1/members/c -d '{\"target\":\"http://HOST:PORT\"}'");
+        assertThat(relay.request("GET /metrics", "")).contains("rafthttp_relay_unrouted_members 1");
+        assertThat(relay.request("PUT /v1/members/c", "{\"target\":\"" + target + "\"}"))
+                .contains(" 200 ");
+        await().untilAsserted(() ->
+                assertThat(relay.member(C)).contains(new RelayMember(C, "c", List.of(frontendOfC), target, true)));
+        await().until(() -> relay.status("unrouted").isEmpty());
+
+        b.lists(listedA, listedB, added(C, frontendOfC));
+        URI moved = Relays.freeUrl();
+        a.lists(listedA, listedB, voter(C, moved));
+        await().untilAsserted(() -> assertThat(relay.member(C))
+                .as("while b, which is behind, looks for it at the old URL")
+                .contains(new RelayMember(C, "member-c", List.of(moved, frontendOfC), target, false)));
+
+        b.lists(listedA, listedB, voter(C, moved));
+        await().untilAsserted(() -> assertThat(relay.awaitMember(C).frontends()).containsExactly(moved));
+    }
+
+    @Test
+    void shouldFindTheTargetByTheRuleAndKeepItWhenTheRelayRestartsWithoutMembers() {
+        start(OptionalInt.of(OFFSET));
+        // A port at which nothing listens, whatever else runs on this machine.
+        URI peerUrl = URI.create("http://127.0.0.77:" + frontendOfC.getPort());
+        bothList(listedA, listedB, voter(C, peerUrl));
+        RelayMember learned = relay.awaitMember(C);
+        assertThat(learned.nextHop()).hasHost("127.0.0.77").hasPort(peerUrl.getPort() + OFFSET);
+
+        a.close();
+        b.close();
+        relay.restart();
+
+        assertThat(relay.member(C)).contains(learned);
+    }
+
+    @Test
+    void shouldRemoveAMemberOnlyWhenAnotherOneConfirmsIt() {
+        start(OptionalInt.empty());
+        a.lists(listedA);
+        b.lists();
+        b.hasRemoved(B);
+        await().until(() -> a.wasAskedAbout(B) && b.wasAskedAbout(A));
+        a.awaitRounds();
+        assertThat(relay.member(A)).isPresent();
+        assertThat(relay.member(B)).isPresent();
+
+        b.lists(listedA, listedB);
+        a.hasRemoved(B);
+
+        await().until(() -> relay.member(B).isEmpty());
+        a.lists(listedA, listedB);
+        a.awaitRounds();
+        assertThat(relay.member(B)).as("while a replays its log").isEmpty();
+        assertThat(relay.status("unrouted")).isEmpty();
+        assertThat(streamOfBAtA()).startsWith("HTTP/1.1 410 ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldAskAgainAboutARemovedMemberWhenItRestarts(boolean isRestored) {
+        start(OptionalInt.empty());
+        a.lists(listedA);
+        a.hasRemoved(B);
+        await().until(() -> relay.member(B).isEmpty());
+        a.close();
+
+        relay.restart();
+
+        assertThat(streamOfBAtA()).startsWith("HTTP/1.1 404 ");
+        try (ListingMember back = new ListingMember(a.url())) {
+            if (isRestored) {
+                back.lists(listedA, listedB);
+                assertThat(relay.awaitMember(B).nextHop()).isEqualTo(b.url());
+            } else {
+                back.lists(listedA);
+                back.hasRemoved(B);
+                await().until(this::streamOfBAtA, head -> head.startsWith("HTTP/1.1 410 "));
+            }
+        }
+    }
+
+    @Test
+    void shouldBelieveNothingWhenATargetBelongsToAnotherCluster() {
+        start(OptionalInt.of(OFFSET));
+
+        b.lists(ClusterId.parse("beef"), listedB, voter(C, frontendOfC));
+        b.hasRemoved(A);
+
+        assertThat(relay.awaitUnrouted(B, "it belongs to cluster beef, not to cafe"))
+                .contains("/v1/members/b");
+        b.awaitRounds();
+        assertThat(relay.member(A)).isPresent();
+        assertThat(relay.member(C)).isEmpty();
+    }
+
+    @Test
+    void shouldKeepTheFrontendAndSayHowToGoBackWhenTheNewPeerUrlIsTaken() throws IOException {
+        start(OptionalInt.empty());
+        URI moved = Relays.freeUrl();
+
+        try (ServerSocket taken = new ServerSocket(moved.getPort(), 1, InetAddress.getLoopbackAddress())) {
+            bothList(listedA, voter(B, moved));
+
+            assertThat(relay.awaitUnrouted(B, ":" + taken.getLocalPort() + ": Address already in use"))
+                    .isEqualTo("etcdctl member update b --peer-urls="
+                            + listedB.peerUrls().get(0));
+            assertThat(relay.awaitMember(B).frontends()).isEqualTo(listedB.peerUrls());
+        }
+
+        await().untilAsserted(() -> assertThat(relay.awaitMember(B).frontends()).containsExactly(moved));
+    }
+
+    @Test
+    void shouldLearnAllFromTheTargetsAndTakeAPeerUrlWhenItsMemberLeavesIt() throws InterruptedException {
+        ListedMember direct = voter(B, b.url());
+        bothList(listedA, direct);
+        DiscoveryOptions discovery = discovery(OptionalInt.empty());
+        IdentityLookup lookup = new IdentityLookup(
+                discovery, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), state);
+        Identity identity = lookup.await(new CountDownLatch(1)).orElseThrow();
+        assertThat(identity.cluster()).isEqualTo(Relays.CLUSTER);
+        relay = new FollowingRelay(new LogNames(), Relays.alone(), discovery, identity, state);
+        assertThat(relay.member(A)).contains(Relays.member(A, listedA.peerUrls().get(0), a.url()));
+        relay.awaitUnrouted(B, "bypass the relay");
+
+        b.close();
+        try (ListingMember moved = new ListingMember(otherTargetOfB)) {
+            moved.lists(listedA, direct);
+            await().untilAsserted(
+                            () -> assertThat(relay.member(B)).contains(Relays.member(B, b.url(), otherTargetOfB)));
+        }
+
+        a.close();
+        assertThat(lookup.await(new CountDownLatch(0)).map(Identity::cluster)).contains(Relays.CLUSTER);
+        assertThatExceptionOfType(StateFileException.class)
+                .isThrownBy(() -> new ClusterFile(state).identity(Optional.of("member-a"), Optional.empty()))
+                .withMessageContaining("is of a relay that is alone, not of one beside member member-a");
+    }
+
+    @Test
+    void shouldWaitAndSayWhyWhenTheTargetsDisagreeAboutTheCluster() throws InterruptedException {
+        a.lists(listedA);
+        b.lists(ClusterId.parse("beef"), listedB);
+        IdentityLookup lookup = new IdentityLookup(
+                discovery(OptionalInt.empty()),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                state);
+
+        try (LogLines log = LogLines.of(IdentityLookup.class)) {
+            assertThat(lookup.await(new CountDownLatch(0))).isEmpty();
+            assertThat(log.warnings())
+                    .singleElement()
+                    .asString()
+                    .contains(b.url() + " belongs to cluster beef", "expected the members of one cluster");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package dev.rafthttp.relay.discovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.testkit.Cost;
+import dev.rafthttp.testkit.FuzzCorpus;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Supplier;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ArgumentsSource;
+
+/** Reads any bytes as the list of a target, of another relay, and of etcdctl. */
+public class MemberListFuzzTest {
+    private static final int ALLOCATED_PER_BYTE = 5_000;
+
+    /** Jazzer's entry. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        Cost.check(input, ALLOCATED_PER_BYTE, bytes -> {
+            check(() -> MemberList.parse(Relays.CLUSTER, bytes));
+            check(() -> MemberList.parseEtcdctl(bytes));
+        });
+    }
+
+    @ParameterizedTest
+    @ArgumentsSource(FuzzCorpus.class)
+    void shouldRefuseAListOrTellItOnUnchangedWhateverItHolds(byte[] input) {
+        fuzzerTestOneInput(input);
+    }
+
+    private static void check(Supplier<MemberList> parse) {
+        MemberList list;
+        try {
+            list = parse.get();
+        } catch (IllegalArgumentException refused) {
+            return;
+        }
+        byte[] told = Documents.text(list.document()).getBytes(StandardCharsets.UTF_8);
+        assertThat(MemberList.parse(list.cluster(), told)).isEqualTo(list);
+        assertThat(list.members()).extracting(ListedMember::id).doesNotHaveDuplicates();
+    }
+}
