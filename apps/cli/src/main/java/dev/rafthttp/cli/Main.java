@@ -7,6 +7,8 @@ import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Shutdown;
+import dev.rafthttp.cli.relay.InsertCheckCommand;
+import dev.rafthttp.cli.relay.InsertPlanCommand;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.status.StatusCommand;
@@ -94,6 +96,12 @@ public final class Main {
                                 new CheckCommand(errors, out, err),
                                 new EstimateCommand(errors, out, err),
                                 new ReplayCommand(errors, out, err, stop))),
+                new CommandGroup(
+                        "insert",
+                        "Helps to put relays into a running etcd cluster.",
+                        List.of(
+                                new InsertPlanCommand(errors, System.in, out),
+                                new InsertCheckCommand(errors, out, stop))),
                 new DecodeCommand(errors, System.in, out, err),
                 new VerifyNodeCommand(errors, out, err, stop),
                 new MemberIdCommand(errors, out));

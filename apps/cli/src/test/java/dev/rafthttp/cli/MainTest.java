@@ -209,7 +209,7 @@ class MainTest {
         assertThat(run((command + " --help").split(" "))).isZero();
 
         String[] parts = out.toString(StandardCharsets.UTF_8).split("\nUsage: ", 2);
-        assertThat(parts[0]).contains("Examples:", "  rafthttp " + command);
+        assertThat(parts[0]).contains("Examples:", " rafthttp " + command);
         assertThat(parts[0].substring(parts[0].indexOf("Examples:")).split("\\s+"))
                 .filteredOn(word -> word.matches("--[a-z-]+"))
                 .allMatch(option -> Pattern.compile("(?m)^ +" + option + "[=\\[ ]")

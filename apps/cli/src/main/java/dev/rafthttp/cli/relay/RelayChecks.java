@@ -128,7 +128,9 @@ final class RelayChecks {
         boolean arePlain = PeerTlsOptions.areAllPlain(listeners);
         Optional<PeerTls> tls =
                 flags.tls.check(listeners, !PeerTlsOptions.areAllPlain(nextHops()), called::of, errors);
-        flags.tls.checkNextHops(nextHops(), arePlain, errors);
+        if (!listeners.containsKey(RelayFlags.TARGETS)) {
+            flags.tls.checkNextHops(nextHops(), arePlain, errors);
+        }
         Optional<URI> forwardProxy = flags.network.forwardProxy(errors);
         Optional<ClusterId> cluster = clusterId();
         PeerPaths paths = paths();

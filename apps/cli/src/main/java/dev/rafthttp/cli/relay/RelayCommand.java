@@ -29,14 +29,12 @@ import picocli.CommandLine.Mixin;
             Commands.EXIT_3 + "; with --faults-script and --check-safety also: the members broke a promise of Raft"
         })
 @Examples("""
-        # One relay in front of all members. Its dashboard is at --listen-node.
+        # One relay in front of a new cluster. Its dashboard is at --listen-node.
         rafthttp relay --initial-cluster a=http://127.0.0.1:11380,b=http://127.0.0.1:11381 \\
-            --targets a=http://127.0.0.1:21380,b=http://127.0.0.1:21381 \\
-            --initial-cluster-token lab --listen-node http://127.0.0.1:2381
-        # A relay on the host of each member; this is the one of a.
-        rafthttp relay --initial-cluster a=http://127.0.0.1:11380,b=http://127.0.0.1:11381 \\
-            --local a --targets a=http://127.0.0.1:21380 \\
-            --listen-uplink http://10.0.0.1:2382 --uplinks b=http://10.0.0.2:2382
+            --initial-cluster-token lab --target-port-offset 10000 --listen-node http://127.0.0.1:2381
+        # A relay on the host of each member; this one learns the cluster from b and the relay of a.
+        rafthttp relay --local b --targets b=http://127.0.0.1:21381 \\
+            --listen-uplink http://10.0.0.2:2480 --join http://10.0.0.1:2480
         """)
 public final class RelayCommand extends ServiceCommand {
     @Mixin

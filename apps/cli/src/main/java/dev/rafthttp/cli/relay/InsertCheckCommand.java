@@ -1,0 +1,98 @@
+package dev.rafthttp.cli.relay;
+
+import com.google.gson.JsonParseException;
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
+import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.cli.options.Values;
+import dev.rafthttp.cli.tap.TapSource;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.client.ContentResponse;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code rafthttp insert check}: asks a relay until its status has no {@link InsertionCheck#problems}, or the time is over. */
+@Command(
+        name = "check",
+        description = "Checks that all streams between the members pass a relay, and says what to do if not.",
+        exitCodeList = {"0:they do", "1:they do not, or the relay does not respond", Commands.EXIT_2})
+@Examples("""
+        rafthttp insert check --node http://127.0.0.1:2381
+        """)
+public final class InsertCheckCommand implements Callable<Integer> {
+    private static final String TIMEOUT = "--timeout";
+
+    /** A member that has just started dials within a few seconds. */
+    private static final Duration USUAL_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration PAUSE = Duration.ofMillis(250);
+
+    private final ValidationErrors errors;
+    private final PrintStream out;
+    private final CountDownLatch stop;
+
+    @Mixin
+    private TapSource relay;
+
+    @Mixin
+    private LogOptions log;
+
+    @Option(names = TIMEOUT, paramLabel = "TIME", description = "how long to wait for a good result (default 10s)")
+    private @Nullable String timeout;
+
+    /**
+     * @param errors the errors found so far
+     * @param stop ends the wait when it is counted down
+     */
+    public InsertCheckCommand(ValidationErrors errors, PrintStream out, CountDownLatch stop) {
+        this.errors = errors;
+        this.out = out;
+        this.stop = stop;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        Logs logs = log.check(errors);
+        long nanos = Values.duration(TIMEOUT, timeout, errors).orElse(USUAL_TIMEOUT).toNanos();
+        long start = System.nanoTime();
+        InsertionCheck result;
+        try (SidecarHttp http = relay.open(errors)) {
+            logs.apply(new LogNames());
+            do {
+                result = ask(http);
+            } while (!result.problems().isEmpty()
+                    && System.nanoTime() - start < nanos
+                    && !stop.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
+        }
+        result.lines().forEach(out::println);
+        return result.problems().isEmpty() ? 0 : 1;
+    }
+
+    private static InsertionCheck ask(SidecarHttp http) throws InterruptedException {
+        try {
+            ContentResponse response = http.ask(HttpMethod.GET, "/v1/status");
+            if (response.getStatus() != HttpStatus.OK_200) {
+                throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
+            }
+            return InsertionCheck.of(response.getContentAsString());
+        } catch (IOException | JsonParseException e) {
+            return new InsertionCheck(
+                    "", List.of("there is no status of a relay at " + http + ": " + Failures.brief(e)));
+        }
+    }
+}

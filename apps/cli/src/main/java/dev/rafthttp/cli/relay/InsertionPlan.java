@@ -1,0 +1,198 @@
+package dev.rafthttp.cli.relay;
+
+import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.ListedMember;
+import dev.rafthttp.relay.discovery.MemberList;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * The commands that put relays into a running cluster, one member at a time. If all members are on one host, one relay takes over their
+ * peer URLs. Otherwise each gets a relay beside it, and a new peer URL on loopback. Immutable.
+ */
+final class InsertionPlan {
+    private static final String LOOPBACK = "127.0.0.1";
+    private static final String HEALTH = "until etcdctl endpoint health --cluster; do sleep 1; done";
+
+    private final MemberList cluster;
+    private final Ports ports;
+    private final List<ListedMember> members;
+    private final boolean isOnOneHost;
+    private final String scheme;
+
+    /**
+     * @param offset from a member's peer URL to its target
+     * @param firstFrontend beside the members: the port of the first new peer URL
+     * @param uplink beside the members: where the relays listen for each other
+     */
+    record Ports(int offset, int firstFrontend, int uplink) {}
+
+    /** @throws IllegalArgumentException saying why this cluster cannot get relays as it is */
+    InsertionPlan(MemberList cluster, Ports ports) {
+        this.cluster = cluster;
+        this.ports = ports;
+        cluster.members().forEach(InsertionPlan::checkStarted);
+        members = cluster.members().stream()
+                .sorted(Comparator.comparing(InsertionPlan::name))
+                .toList();
+        Set<String> schemes = distinct(member -> peerUrl(member).getScheme());
+        if (schemes.size() != 1) {
+            throw new IllegalArgumentException(
+                    members.isEmpty() ? "it lists no member" : "its peer URLs are http and https: expected one of them");
+        }
+        scheme = schemes.iterator().next();
+        if (distinct(InsertionPlan::name).size() < members.size()) {
+            throw new IllegalArgumentException("two members have the same name: expected a name for each");
+        }
+        int hosts = distinct(InsertionPlan::host).size();
+        isOnOneHost = hosts == 1;
+        if (!isOnOneHost && hosts < members.size()) {
+            throw new IllegalArgumentException(
+                    members.size() + " members are on " + hosts + " hosts: expected one host, or one for each");
+        }
+        checkPorts();
+    }
+
+    private static void checkStarted(ListedMember member) {
+        if (member.name().isEmpty() || member.peerUrls().size() != 1) {
+            throw new IllegalArgumentException("member " + member.id() + " has "
+                    + (member.name().isEmpty()
+                            ? "no name that an option can spell: expected a member that has started"
+                            : member.peerUrls().size() + " peer URLs with http or https: expected one"));
+        }
+    }
+
+    /** No two listeners of a host may have the same port, not even for a moment. */
+    private void checkPorts() {
+        for (ListedMember local : members) {
+            List<Integer> used = new ArrayList<>();
+            for (ListedMember member : members) {
+                used.add(port(frontend(member)));
+                if (isOnOneHost || member.equals(local)) {
+                    used.add(port(target(member)));
+                }
+            }
+            if (!isOnOneHost) {
+                used.addAll(List.of(port(peerUrl(local)), ports.uplink()));
+            }
+            if (Set.copyOf(used).size() < used.size()) {
+                throw new IllegalArgumentException("the host of " + name(local) + " would need the ports " + used
+                        + ": expected options that make all of them different");
+            }
+        }
+    }
+
+    private Set<String> distinct(Function<ListedMember, String> value) {
+        return members.stream().map(value).collect(Collectors.toSet());
+    }
+
+    /** Comments, and commands for a shell. */
+    List<String> lines() {
+        List<String> lines = new ArrayList<>();
+        lines.add("# Cluster " + cluster.cluster() + ": "
+                + (isOnOneHost ? "one relay in front of all members." : "a relay beside each member."));
+        lines.add("# OPTIONS stands for a member's other options, which stay as they are.");
+        if (scheme.equals("https")) {
+            lines.add("# A relay's certificate must name its host" + (isOnOneHost ? "." : " and " + LOOPBACK + "."));
+            if (!isOnOneHost) {
+                lines.add("# Before step 2, the members' certificates must name " + LOOPBACK + " too.");
+            }
+        }
+        lines.add("");
+        lines.add("# 1. Start the " + (isOnOneHost ? "relay" : "relays") + ". Until step 2, each member is reported as unrouted.");
+        if (isOnOneHost) {
+            lines.add(relay(List.of(targets(members))));
+        } else {
+            members.forEach(member -> lines.addAll(List.of(onHost(member), relayBeside(member))));
+        }
+        lines.add("");
+        lines.add("# 2. Move the members behind " + (isOnOneHost ? "it" : "them") + ", one at a time.");
+        for (ListedMember member : members) {
+            if (!isOnOneHost) {
+                lines.add("etcdctl member update " + member.id() + " --peer-urls=" + frontend(member));
+            }
+            lines.add("# Restart " + name(member) + (isOnOneHost ? ":" : " on " + host(member) + ":"));
+            lines.add("etcd OPTIONS --listen-peer-urls " + target(member));
+            lines.add(HEALTH);
+        }
+        lines.add("");
+        lines.add("# 3. Check the result" + (isOnOneHost ? "." : " on each host."));
+        lines.add("rafthttp insert check");
+        return lines;
+    }
+
+    private static String onHost(ListedMember member) {
+        return "# On " + host(member) + ":";
+    }
+
+    private String relayBeside(ListedMember member) {
+        String others = members.stream()
+                .filter(other -> !other.equals(member))
+                .map(other -> uplink(other).toString())
+                .collect(Collectors.joining(","));
+        return relay(List.of(
+                RelayFlags.LOCAL + " " + name(member) + " " + RelayFlags.LISTEN_UPLINK + " " + uplink(member),
+                RelayFlags.JOIN + " " + others,
+                targets(List.of(member))));
+    }
+
+    private String relay(List<String> options) {
+        List<String> all = new ArrayList<>(options);
+        all.add(RelayFlags.TARGET_PORT_OFFSET + " " + ports.offset());
+        if (scheme.equals("https")) {
+            all.add("--peer-cert-file FILE --peer-key-file FILE --peer-trusted-ca-file FILE --peer-client-cert-auth");
+        }
+        return "rafthttp relay " + String.join(" \\\n    ", all);
+    }
+
+    /** Both URLs, so that the relay finds a member before its restart and after it. */
+    private String targets(List<ListedMember> direct) {
+        return RelayFlags.TARGETS + " "
+                + direct.stream()
+                        .map(member -> name(member) + "=" + target(member) + "," + name(member) + "=" + peerUrl(member))
+                        .collect(Collectors.joining(","));
+    }
+
+    private URI frontend(ListedMember member) {
+        return isOnOneHost ? peerUrl(member) : url(LOOPBACK, ports.firstFrontend() + members.indexOf(member));
+    }
+
+    private URI target(ListedMember member) {
+        URI frontend = frontend(member);
+        return url(UrlHost.of(frontend).name(), port(frontend) + ports.offset());
+    }
+
+    private URI uplink(ListedMember member) {
+        return url(host(member), ports.uplink());
+    }
+
+    private URI url(String host, int port) {
+        if (port < 1 || port > DiscoveryOptions.MAX_PORT) {
+            throw new IllegalArgumentException(
+                    "the options lead to port " + port + ": expected 1 to " + DiscoveryOptions.MAX_PORT);
+        }
+        return URI.create(scheme + "://" + host + ":" + port);
+    }
+
+    private static String name(ListedMember member) {
+        return member.name().orElseThrow();
+    }
+
+    private static URI peerUrl(ListedMember member) {
+        return member.peerUrls().get(0);
+    }
+
+    private static String host(ListedMember member) {
+        return UrlHost.of(peerUrl(member)).name();
+    }
+
+    private static int port(URI url) {
+        return UrlHost.of(url).port();
+    }
+}
