@@ -152,7 +152,7 @@ public record IdentityLookup(
         return new Identity(
                 list.cluster(),
                 Optional.of(member.id()),
-                List.of(new RelayMember(member.id(), name, member.peerUrls(), target, member.learner())),
+                List.of(new RelayMember(member.id(), name, List.of(), target, member.learner())),
                 Optional.of(list));
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.http.CannotListenException;
@@ -125,11 +126,19 @@ final class Membership {
     /** Starts the member proxies. */
     synchronized void start() {
         if (isNewlyLearned) {
+            all().forEach(this::checkScheme);
             learned.orElseThrow().write(topology, state.learned());
         }
         // This must come before any frontend listens.
         state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id)));
         proxies.start(state.members.values());
+    }
+
+    private void checkScheme(RelayMember member) {
+        if (!topology.allowsNextHop(member.nextHop())) {
+            throw new CannotRunException("the target of member " + member.id() + " would be " + member.nextHop()
+                    + ": expected " + topology.scheme() + ", as at --listen-uplink");
+        }
     }
 
     /** Waits for a change that is under way. The watcher makes none after this. */
@@ -184,19 +193,21 @@ final class Membership {
 
     /** Why a URL cannot be a frontend of a member; empty if it can, or is one. */
     Optional<String> obstacleAt(RelayMember member, URI url) {
-        if (topology.isLocal(member.id()) || member.frontends().contains(url)) {
-            return Optional.empty();
-        }
         if (!url.getScheme().equals(topology.scheme())) {
             return Optional.of("its peer URL is " + url + ", and the relay listens with " + topology.scheme());
+        }
+        if (member.frontends().contains(url)) {
+            return Optional.empty();
         }
         if (Places.reaches(member.nextHop(), url)) {
             return Optional.of("its peer URL " + url + " is its " + topology.nextHopName(member.id())
                     + ", so the other members bypass the relay");
         }
         try {
-            checkPlaces(member.withFrontends(List.of(url)));
-            MemberProxies.checkCanListen(url);
+            if (!topology.isLocal(member.id())) {
+                checkPlaces(member.withFrontends(List.of(url)));
+                MemberProxies.checkCanListen(url);
+            }
             return Optional.empty();
         } catch (IllegalArgumentException | CannotListenException e) {
             return Optional.of(String.valueOf(e.getMessage()));

@@ -134,10 +134,8 @@ class UplinkDirectoryIT {
         URI trusted = secure(uplinkOfC);
         FollowingRelay ofA = withTls(ca, A, "member-a", secure(uplinkOfA));
 
-        FollowingRelay impostor = withTls(ca, C, "member-b", secure(Relays.freeUrl()));
+        withTls(ca, C, "member-b", secure(Relays.freeUrl()));
         ofA.awaitUnrouted(C, "is not that of member c");
-        impostor.close();
-        running.remove(impostor);
         withTls(ca, C, "new", trusted);
 
         assertThat(ofA.awaitMember(C).nextHop()).isEqualTo(trusted);

@@ -9,6 +9,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.testkit.Command;
 import io.etcd.jetcd.Client;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -236,6 +237,7 @@ final class EtcdCluster implements AutoCloseable {
      */
     private void awaitStreams() {
         polling("all streams through the relays, whose logs are in " + folder)
+                .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .untilAsserted(() -> assertThat(topology.relays())
                         .allSatisfy(relay -> assertThat(relay.detachedStreams()).isEmpty()));
     }
@@ -330,13 +332,24 @@ final class EtcdCluster implements AutoCloseable {
     void move(EtcdMember member) {
         String id = idOf(member);
         MemberUrls moved = topology.move(member.urls());
-        polling("the new peer URL of member " + member.name())
-                .untilAsserted(() -> assertThatCode(
-                                () -> etcdctl().run("member", "update", id, "--peer-urls=" + moved.frontend()))
-                        .doesNotThrowAnyException());
+        etcdctlUntilDone(List.of("member", "update", id, "--peer-urls=" + moved.frontend()));
         topology.update(moved, id);
         member.process().kill();
         member.restartAt(moved);
+    }
+
+    /** Gives a member behind a relay another peer URL, and leaves it running. */
+    void changePeerUrl(EtcdMember member) {
+        URI frontend = topology.move(member.urls()).frontend();
+        etcdctlUntilDone(List.of("member", "update", idOf(member), "--peer-urls=" + frontend));
+        member.advertise(frontend);
+    }
+
+    /** Repeats a command until it succeeds. */
+    void etcdctlUntilDone(List<String> arguments) {
+        polling("etcdctl " + arguments)
+                .untilAsserted(() -> assertThatCode(() -> etcdctl().run(arguments.toArray(String[]::new)))
+                        .doesNotThrowAnyException());
     }
 
     /** The peer URLs under which all members know this one. */

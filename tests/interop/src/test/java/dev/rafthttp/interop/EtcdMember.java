@@ -1,6 +1,7 @@
 package dev.rafthttp.interop;
 
 import dev.rafthttp.testkit.ChildProcess;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +62,12 @@ final class EtcdMember implements AutoCloseable {
         restart();
     }
 
-    /** The same, at other URLs; its cluster must have been told. */
+    /** Notes the peer URL that its cluster has been told. The process runs on. */
+    void advertise(URI frontend) {
+        urls = urls.withFrontend(frontend);
+    }
+
+    /** Starts it again at other URLs; its cluster must have been told. */
     void restartAt(MemberUrls moved) {
         urls = moved;
         restart();

@@ -70,6 +70,11 @@ final class Relay implements AutoCloseable {
         return node;
     }
 
+    /** Has its state and its log. */
+    Path folder() {
+        return folder;
+    }
+
     void restart() {
         process = launch();
     }

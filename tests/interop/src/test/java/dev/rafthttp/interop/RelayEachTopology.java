@@ -22,12 +22,15 @@ final class RelayEachTopology implements Topology {
     private final String token;
     private final Path folder;
     private final PeerCertificates certificates;
+    private final List<String> common;
     private final Namespaces namespaces = new Namespaces();
     private final Map<String, Relay> relays = new LinkedHashMap<>();
     private final List<MemberUrls> founders = new ArrayList<>();
     private int frontends;
 
-    RelayEachTopology(String token, Path folder, PeerCertificates certificates) {
+    /** @param common options of each relay */
+    RelayEachTopology(String token, Path folder, PeerCertificates certificates, String... common) {
+        this.common = List.of(common);
         this.token = token;
         this.folder = folder;
         this.certificates = certificates;
@@ -119,6 +122,7 @@ final class RelayEachTopology implements Topology {
                 "--listen-uplink=" + uplink(member),
                 "--uplinks=" + MemberUrls.named(others, this::uplink),
                 OneRelayTopology.CHECK_SAFETY));
+        options.addAll(common);
         options.addAll(more);
         options.addAll(certificates.optionsOfRelay(
                 "relay-" + member.name(), LOOPBACK, member.host().address()));

@@ -35,6 +35,28 @@ interface Topology extends AutoCloseable {
                 };
             }
         },
+        /** The same, with all members on one host. */
+        DIRECT_ON_ONE_HOST {
+            @Override
+            Topology open(String token, Path folder) {
+                Namespaces namespaces = new Namespaces();
+                Host host = namespaces.host("all");
+                return new DirectTopology() {
+                    @Override
+                    public MemberUrls place(String name) {
+                        int port = 3_000 + name.charAt(0);
+                        URI peer = URI.create("http://127.0.0.1:" + port);
+                        URI client = URI.create("http://" + host.address() + ":" + (port + 1_000));
+                        return new MemberUrls(name, host, peer, peer, client);
+                    }
+
+                    @Override
+                    public void close() {
+                        namespaces.close();
+                    }
+                };
+            }
+        },
         /** One relay in front of all members, which only passes on. */
         PLAIN_RELAY {
             @Override
@@ -76,6 +98,34 @@ interface Topology extends AutoCloseable {
             @Override
             Topology open(String token, Path folder) {
                 return new RelayEachTopology(token, folder, PeerCertificates.in(folder));
+            }
+        },
+        /** The same with compressed uplinks. */
+        RELAY_EACH_TLS_ZSTD {
+            @Override
+            Topology open(String token, Path folder) {
+                return new RelayEachTopology(token, folder, PeerCertificates.in(folder), "--peer-compression=zstd");
+            }
+        },
+        /** One relay, which is never told of a change. */
+        FOLLOWING_RELAY {
+            @Override
+            Topology open(String token, Path folder) {
+                return new FollowingTopology(token, folder, false, PeerCertificates.NONE);
+            }
+        },
+        /** Such a relay beside each member. */
+        FOLLOWING_RELAY_EACH {
+            @Override
+            Topology open(String token, Path folder) {
+                return new FollowingTopology(token, folder, true, PeerCertificates.NONE);
+            }
+        },
+        /** The same with TLS everywhere between the members. */
+        FOLLOWING_RELAY_EACH_TLS {
+            @Override
+            Topology open(String token, Path folder) {
+                return new FollowingTopology(token, folder, true, PeerCertificates.in(folder));
             }
         };
 

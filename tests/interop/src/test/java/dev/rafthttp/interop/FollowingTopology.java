@@ -1,0 +1,121 @@
+package dev.rafthttp.interop;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Relays that nobody tells of any change: one in front of all members on a single host, or one beside each member. Those beside a
+ * member get no {@code --initial-cluster}, and each knows only the relay that was started before it.
+ */
+final class FollowingTopology implements Topology {
+    private static final String LOOPBACK = "127.0.0.1";
+    private static final int OFFSET = 10_000;
+    private static final URI NODE = URI.create("http://" + LOOPBACK + ":2381");
+
+    private final String token;
+    private final Path folder;
+    private final boolean isBeside;
+    private final PeerCertificates certificates;
+    private final Namespaces namespaces = new Namespaces();
+    private final Map<String, Host> hosts = new HashMap<>();
+    private final Map<String, Relay> relays = new LinkedHashMap<>();
+    private final List<Relay> started = new ArrayList<>();
+    private Optional<URI> lastUplink = Optional.empty();
+    private int port = 11_380;
+
+    FollowingTopology(String token, Path folder, boolean isBeside, PeerCertificates certificates) {
+        this.token = token;
+        this.folder = folder;
+        this.isBeside = isBeside;
+        this.certificates = certificates;
+    }
+
+    @Override
+    public MemberUrls place(String name) {
+        Host host = hosts.computeIfAbsent(isBeside ? name : "all", namespaces::host);
+        port++;
+        return new MemberUrls(
+                name,
+                host,
+                url(LOOPBACK, port),
+                url(LOOPBACK, port + OFFSET),
+                URI.create("http://" + host.address() + ":" + (port + 1_000)));
+    }
+
+    @Override
+    public List<String> options(MemberUrls member) {
+        return certificates.options(member.name(), LOOPBACK);
+    }
+
+    @Override
+    public MemberUrls move(MemberUrls member) {
+        return member.withFrontend(url(LOOPBACK, ++port));
+    }
+
+    @Override
+    public void start(List<MemberUrls> members) {
+        if (isBeside) {
+            members.forEach(member -> startBeside(member, List.of("--targets=" + member.name() + "=" + member.real())));
+            return;
+        }
+        String cluster = MemberUrls.named(members, MemberUrls::frontend);
+        start("all", members.get(0).host(), List.of("--initial-cluster=" + cluster, "--initial-cluster-token=" + token));
+    }
+
+    @Override
+    public void add(MemberUrls member, String id, String clusterId) {
+        if (isBeside) {
+            startBeside(member, List.of()).awaitReady();
+        }
+    }
+
+    private Relay startBeside(MemberUrls member, List<String> more) {
+        URI uplink = url(member.host().address(), 2_480);
+        List<String> options = new ArrayList<>(List.of("--local=" + member.name(), "--listen-uplink=" + uplink));
+        lastUplink.ifPresent(known -> options.add("--join=" + known));
+        lastUplink = Optional.of(uplink);
+        options.addAll(more);
+        return start(member.name(), member.host(), options);
+    }
+
+    private Relay start(String name, Host host, List<String> more) {
+        List<String> options = new ArrayList<>(more);
+        options.addAll(List.of("--target-port-offset=" + OFFSET, OneRelayTopology.CHECK_SAFETY));
+        options.addAll(certificates.options("relay-" + name, LOOPBACK, host.address()));
+        Relay relay = new Relay(host, NODE, options, folder.resolve("relay-" + name));
+        relays.put(name, relay);
+        started.add(relay);
+        return relay;
+    }
+
+    @Override
+    public void update(MemberUrls member, String id) {}
+
+    /** Its relay runs on, so that the member learns of its removal. */
+    @Override
+    public void remove(MemberUrls member, String id) {
+        relays.remove(member.name());
+    }
+
+    @Override
+    public List<Relay> relays() {
+        return List.copyOf(relays.values());
+    }
+
+    private URI url(String host, int number) {
+        return certificates.url(URI.create("http://" + host + ":" + number));
+    }
+
+    @Override
+    public void close() {
+        List<AutoCloseable> all = new ArrayList<>(started);
+        all.add(namespaces);
+        Closing.all(all);
+    }
+}

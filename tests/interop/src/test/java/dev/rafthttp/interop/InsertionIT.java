@@ -1,0 +1,104 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.WriteLoad;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import picocli.CommandLine.Command;
+
+/** Does what {@code rafthttp insert plan} prints, line by line, while clients write. */
+@Tag("etcd")
+class InsertionIT {
+    private static final URI NODE = URI.create("http://127.0.0.1:2381");
+
+    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    private final List<Relay> relays = new ArrayList<>();
+
+    @ParameterizedTest
+    @EnumSource(names = {"DIRECT_ON_ONE_HOST", "DIRECT_ON_HOSTS"})
+    void shouldPassTheCheckAndLoseNothingWhenThePlanIsFollowed(Topology.Form form) throws IOException {
+        AcknowledgedWrites written = new AcknowledgedWrites();
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder)) {
+            Path list = Files.writeString(
+                    folder.resolve("list.json"), cluster.etcdctl().run("member", "list", "-w", "json"));
+            String plan = Jvm.rafthttp(List.of("insert", "plan")).stdin(list).check();
+            String[] steps = plan.replace("\\\n", "").split("\n\n", -1);
+            try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "inserting")) {
+                startRelays(cluster, commands(steps[1]));
+                assertThat(check(cluster.member("a"), "1s")).satisfies(early -> {
+                    assertThat(early.status()).isOne();
+                    assertThat(early.stdout()).contains("b cannot be routed", "fix: etcd");
+                });
+
+                moveMembers(cluster, commands(steps[2]), load);
+
+                for (EtcdMember member : cluster.members()) {
+                    assertThat(check(member, "2m").output()).contains("all 3 members are routed");
+                }
+                load.awaitMore(200, ClusterScenarios.PATIENCE);
+            } finally {
+                System.out.println(plan);
+            }
+            cluster.assertSameHash();
+            Puts.assertKept(written, cluster.client(cluster.member("a")));
+        } finally {
+            Closing.all(relays);
+        }
+    }
+
+    private static List<List<String>> commands(String step) {
+        return step.lines()
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> List.of(line.split(" +")))
+                .toList();
+    }
+
+    /** The plan has the members in the order of their names. */
+    private void startRelays(EtcdCluster cluster, List<List<String>> commands) {
+        for (List<String> words : commands) {
+            Host host = cluster.members().get(relays.size()).urls().host();
+            relays.add(new Relay(host, NODE, words.subList(2, words.size()), folder.resolve("relay-" + host.name())));
+        }
+        relays.forEach(Relay::awaitReady);
+    }
+
+    private static void moveMembers(EtcdCluster cluster, List<List<String>> commands, WriteLoad load) {
+        Iterator<EtcdMember> members = cluster.members().iterator();
+        for (List<String> words : commands) {
+            switch (words.get(0)) {
+                case "etcdctl" -> cluster.etcdctlUntilDone(words.subList(1, words.size()));
+                case "etcd" -> {
+                    EtcdMember member = members.next();
+                    member.process().kill();
+                    member.restartAt(member.urls().withReal(URI.create(words.get(words.size() - 1))));
+                }
+                case "until" -> {
+                    cluster.awaitHealthy();
+                    load.awaitMore(100, ClusterScenarios.PATIENCE);
+                }
+                default -> throw new AssertionError("the plan has the unknown command " + words);
+            }
+        }
+    }
+
+    private static Command.Result check(EtcdMember member, String timeout) {
+        List<String> command = new ArrayList<>(member.urls().host().prefix());
+        command.addAll(Jvm.rafthttp(List.of("insert", "check", "--timeout=" + timeout)).words());
+        return Command.of(command).timeout(ClusterScenarios.PATIENCE).run();
+    }
+}

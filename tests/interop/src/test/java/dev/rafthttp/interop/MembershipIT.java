@@ -1,0 +1,111 @@
+package dev.rafthttp.interop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.WriteLoad;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** An operator changes the members with etcdctl alone, while clients write. Relays are only read, and never told. */
+@Tag("etcd")
+class MembershipIT {
+    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    static Stream<Arguments> clusters() {
+        List<String> versions = EtcdRelease.versions();
+        String newest = versions.get(versions.size() - 1);
+        return Stream.of(
+                Arguments.of(versions.get(0), Topology.Form.FOLLOWING_RELAY),
+                Arguments.of(versions.get(0), Topology.Form.FOLLOWING_RELAY_EACH),
+                Arguments.of(newest, Topology.Form.FOLLOWING_RELAY),
+                Arguments.of(newest, Topology.Form.FOLLOWING_RELAY_EACH_TLS));
+    }
+
+    @ParameterizedTest
+    @MethodSource("clusters")
+    void shouldLoseNothingWhenALearnerIsAddedAndPromotedAUrlChangesAndTheLeaderIsRemoved(
+            String version, Topology.Form form) {
+        AcknowledgedWrites written = new AcknowledgedWrites();
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.of(version), form, folder)) {
+            EtcdMember leaving = cluster.leader();
+            List<EtcdMember> staying = cluster.members().stream()
+                    .filter(member -> member != leaving)
+                    .toList();
+            try (WriteLoad load = Puts.start(cluster, staying, written, "changing")) {
+                EtcdMember added = cluster.addLearner("d");
+                awaitRelays(cluster, load, Set.of(added));
+
+                cluster.promote(added);
+                awaitRelays(cluster, load, Set.of());
+
+                cluster.changePeerUrl(staying.get(0));
+                awaitRelays(cluster, load, Set.of());
+
+                cluster.remove(leaving);
+                assertThat(leaving.process().endsWithin(ClusterScenarios.PATIENCE))
+                        .as("whether the removed member ended by itself")
+                        .isTrue();
+                awaitRelays(cluster, load, Set.of());
+
+                // Its options name none of these changes.
+                Relay relay = cluster.topology().relays().get(0);
+                relay.process().kill();
+                relay.restart();
+                relay.awaitReady();
+                awaitRelays(cluster, load, Set.of());
+            }
+            cluster.awaitHealthy();
+            cluster.assertSameHash();
+            Puts.assertKept(written, cluster.client(cluster.member("d")));
+            for (Relay relay : cluster.topology().relays()) {
+                assertThat(RelayStatus.of(relay.status()).undecodable()).isZero();
+                assertThat(relay.safety().getAsJsonArray("violations")).isEmpty();
+                assertThat(relay.folder().resolve("members.json"))
+                        .as("the changes through the API")
+                        .doesNotExist();
+            }
+            System.out.printf("etcd %s, %s: all %d acknowledged puts are kept%n", version, form, written.size());
+        }
+    }
+
+    /** Waits until each relay has exactly the cluster's members and all their streams, and then for more puts. */
+    private static void awaitRelays(EtcdCluster cluster, WriteLoad load, Set<EtcdMember> learners) {
+        List<String> expected = cluster.members().stream()
+                .map(member -> describe(member.name(), "[\"" + member.urls().frontend() + "\"]", learners.contains(member)))
+                .toList();
+        for (Relay relay : cluster.topology().relays()) {
+            await().atMost(ClusterScenarios.PATIENCE)
+                    .pollInterval(Duration.ofMillis(250))
+                    .untilAsserted(() -> {
+                        JsonObject status = relay.status();
+                        assertThat(status.getAsJsonArray("members"))
+                                .as(relay::lastWarnings)
+                                .map(JsonElement::getAsJsonObject)
+                                .map(member -> describe(
+                                        member.get("name").getAsString(), member.get("frontend"), member.has("learner")))
+                                .containsExactlyInAnyOrderElementsOf(expected);
+                        assertThat(status.getAsJsonArray("unrouted")).isEmpty();
+                        assertThat(relay.detachedStreams()).as(relay::lastWarnings).isEmpty();
+                    });
+        }
+        load.awaitMore(200, ClusterScenarios.PATIENCE);
+    }
+
+    private static String describe(String name, Object frontends, boolean isLearner) {
+        return name + " at " + frontends + (isLearner ? ", a learner" : "");
+    }
+}
