@@ -201,6 +201,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has seen a violation of Raft's {{ $labels.property }}"
 
+      - alert: RafthttpMemberUnrouted
+        expr: rafthttp_relay_unrouted_members > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The relay {{ $labels.instance }} cannot route {{ $value }} of its cluster's members"
+
       - alert: RafthttpRelayDrops
         expr: >-
           sum by (instance, from, to, reason) (rate(rafthttp_relay_dropped_messages_total

@@ -51,6 +51,8 @@ final class MembershipWatcher implements AutoCloseable {
     /** etcd logs each question about a removal, so one that it denies is repeated ever less often, up to this many rounds apart. */
     private static final int MAX_BACKOFF_ROUNDS = 64;
 
+    private static final String NEW_CLUSTER = " (a new cluster needs a relay with an empty --state-dir)";
+
     private final Topology topology;
     private final DiscoveryOptions discovery;
     private final Membership membership;
@@ -173,7 +175,7 @@ final class MembershipWatcher implements AutoCloseable {
             } else if (!switchTarget(member)) {
                 String why = "its target " + reply.url() + ": " + reply.whyNotOf(topology.cluster());
                 LOG.debug("no list from member {}, at {}", member.id(), why);
-                reply.list().ifPresent(other -> foreign.put(member.id(), why));
+                reply.list().ifPresent(other -> foreign.put(member.id(), why + NEW_CLUSTER));
             }
         });
         return lists;
