@@ -29,6 +29,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +59,7 @@ final class MembershipWatcher implements AutoCloseable {
     private final DiscoveryOptions discovery;
     private final Membership membership;
     private final LogNames names;
+    private final Consumer<Set<MemberId>> voters;
     private final Fixes fixes;
     private final SystemScheduler rounds = new SystemScheduler("relay-membership");
     private final MemberListClient client;
@@ -87,18 +90,23 @@ final class MembershipWatcher implements AutoCloseable {
         }
     }
 
-    /** @param threads shared, and neither started nor stopped here */
+    /**
+     * @param voters is told who votes, after each round in which a target has responded
+     * @param threads shared, and neither started nor stopped here
+     */
     MembershipWatcher(
             RelayOptions options,
             DiscoveryOptions discovery,
             Membership membership,
             MemberProxies proxies,
             LogNames names,
+            Consumer<Set<MemberId>> voters,
             RelayThreads threads) {
         this.topology = options.topology();
         this.discovery = discovery;
         this.membership = membership;
         this.names = names;
+        this.voters = voters;
         fixes = new Fixes(options, discovery);
         client = new MemberListClient(
                 topology.tls(), topology.forwardProxy(), topology.local().isEmpty(), threads);
@@ -142,7 +150,7 @@ final class MembershipWatcher implements AutoCloseable {
     }
 
     /** Asks all targets, and acts on what they say. */
-    void round() {
+    private void round() {
         Map<RelayMember, MemberList> lists = askTargets();
         if (!lists.isEmpty()) {
             removeConfirmed(lists);
@@ -156,6 +164,12 @@ final class MembershipWatcher implements AutoCloseable {
             listed = all;
         }
         route();
+        if (!lists.isEmpty()) {
+            voters.accept(Stream.concat(
+                            listed.values().stream().filter(each -> !each.learner()).map(ListedMember::id),
+                            membership.all().stream().filter(each -> !each.learner()).map(RelayMember::id))
+                    .collect(Collectors.toSet()));
+        }
     }
 
     private Map<RelayMember, MemberList> askTargets() {

@@ -95,7 +95,7 @@ public final class Relay implements Service {
                 uploads());
         membership = read(names);
         watcher = options.discovery()
-                .map(discovery -> new MembershipWatcher(options, discovery, membership, proxies, names, threads));
+                .map(discovery -> new MembershipWatcher(options, discovery, membership, proxies, names, traffic.raft()::voters, threads));
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
                 traffic.raft(),

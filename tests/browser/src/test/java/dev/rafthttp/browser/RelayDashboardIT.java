@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,14 +52,18 @@ class RelayDashboardIT {
     }
 
     private void start(MemberId... ids) throws IOException {
+        start(UnaryOperator.identity(), ids);
+    }
+
+    private void start(UnaryOperator<RelayOptions> change, MemberId... ids) throws IOException {
         List.of(ids).forEach(id -> frontends.put(id, Relays.freeUrl()));
         frontends.keySet().forEach(id -> members.put(id, member(id)));
-        options = Relays.options(frontends.entrySet().stream()
+        options = change.apply(Relays.options(frontends.entrySet().stream()
                 .map(frontend -> Relays.member(
                         frontend.getKey(),
                         frontend.getValue(),
                         members.get(frontend.getKey()).urls().get(0)))
-                .toArray(size -> new RelayMember[size]));
+                .toArray(size -> new RelayMember[size])));
         relay = new Relay(new LogNames(), options);
         relay.start();
     }
@@ -242,6 +247,19 @@ class RelayDashboardIT {
         assertThat(visible("#main")).not().containsText("Exception");
         assertThat(browser.contentWidth()).isLessThanOrEqualTo(400);
         browser.screenshot("relay-400-no-leader");
+    }
+
+    @Test
+    void shouldShowTheCommandWhenTheClusterListsAMemberWithoutARoute() throws Exception {
+        start(Relays::following, Relays.A, Relays.B, Relays.C);
+        open(400, ColorScheme.LIGHT);
+
+        members.get(Relays.A).addPeer(D, List.of(Relays.freeUrl()));
+
+        assertThat(visible("#headline")).hasText("d has no route");
+        assertThat(visible("#unrouted code")).containsText(options.listenNode() + "/v1/members/d -d");
+        assertThat(browser.contentWidth()).isLessThanOrEqualTo(400);
+        browser.screenshot("relay-400-unrouted");
     }
 
     @Test

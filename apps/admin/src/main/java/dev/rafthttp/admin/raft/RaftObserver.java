@@ -44,7 +44,7 @@ public final class RaftObserver {
     private final ObservedGroup single;
     private final GroupTable groups = new GroupTable();
     private final LongAdder untracked = new LongAdder();
-    private volatile Optional<Set<MemberId>> learners = Optional.empty();
+    private volatile Optional<Set<MemberId>> knownVoters = Optional.empty();
 
     /** @param self the member beside this process; empty if the process stands between all members */
     public RaftObserver(Optional<MemberId> self) {
@@ -96,9 +96,9 @@ public final class RaftObserver {
         links.heard(member);
     }
 
-    /** Names the members that do not vote in group 0, which messages do not show. Until then, all are assumed to vote. */
-    public void learners(Set<MemberId> members) {
-        learners = Optional.of(Set.copyOf(members));
+    /** Names the members that vote in group 0, which messages do not show. Until then, all with a link are assumed to. */
+    public void voters(Set<MemberId> members) {
+        knownVoters = Optional.of(Set.copyOf(members));
     }
 
     /** Everything that is known now. Takes time in proportion to the number of groups. */
@@ -135,10 +135,10 @@ public final class RaftObserver {
     }
 
     private RaftStatus.Quorum quorum(ObservedGroup.View group, Links.View members) {
-        Optional<Set<MemberId>> known = learners;
-        Set<MemberId> voters = new TreeSet<>(members.members());
-        known.ifPresent(voters::removeAll);
+        Optional<Set<MemberId>> known = knownVoters;
+        Set<MemberId> voters = known.orElse(members.members());
         Set<MemberId> connected = new TreeSet<>(voters);
+        connected.retainAll(members.members());
         connected.removeAll(members.unreachable());
         if (group.state() == State.LED) {
             group.followers().stream()

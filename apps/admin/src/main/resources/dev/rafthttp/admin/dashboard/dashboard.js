@@ -38,6 +38,16 @@ function showVerdict() {
   mark($("headline"), "aria-live", news === lastNews ? "off" : "polite");
   lastNews = news;
   document.title = `${state === "bad" ? "● " : ""}${words} – rafthttp`;
+  children(
+    $("unrouted"),
+    cluster.unrouted ?? [],
+    (each) => each.id,
+    () => element("li", {}, element("span"), element("code")),
+    (item, each) => {
+      write(item.firstChild, `${each.name}: ${each.reason}. This fixes it:`);
+      write(item.lastChild, each.fix);
+    },
+  );
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
   const dropped = cluster.links.reduce((all, each) => all + each.droppedSum, 0);

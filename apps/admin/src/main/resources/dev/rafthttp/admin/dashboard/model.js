@@ -102,6 +102,7 @@ function ofRelay(status) {
     form: "relay",
     self: null,
     local: status.local,
+    unrouted: status.unrouted,
     names: new Map(status.members.map((member) => [member.id, member.name])),
     links: status.proxies.flatMap((proxy) =>
       proxy.peers.map((peer) => link(proxy.member, peer, traffic.get(`${proxy.member}-${peer.id}`) ?? nothing)),

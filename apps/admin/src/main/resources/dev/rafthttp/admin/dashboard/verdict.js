@@ -38,6 +38,10 @@ function noQuorum(cluster) {
   return cluster.raft.quorum?.tolerates < 0 && ["bad", withCause("No quorum", missing(cluster))];
 }
 
+function unrouted({ unrouted = [] }) {
+  return unrouted.length > 0 && ["bad", are(unrouted.map((each) => each.name), "has no route", "have no route")];
+}
+
 function leaderlessGroups(cluster) {
   const groups = cluster.raft.groups?.states.leaderless;
   return groups > 0 && ["bad", withCause(plural(groups, "1 group has no leader", "# groups have no leader"), missing(cluster))];
@@ -87,7 +91,7 @@ function healthy({ members, self, raft, nameOf }) {
 }
 
 /** By importance. Each gives a state and a sentence, if it has something to say. */
-const RULES = [removed, noLeader, noQuorum, leaderlessGroups, missingMembers, lag, poorLinks, noNode, quiet, healthy];
+const RULES = [removed, noLeader, noQuorum, unrouted, leaderlessGroups, missingMembers, lag, poorLinks, noNode, quiet, healthy];
 
 export function headline(cluster) {
   return RULES.map((rule) => rule(cluster)).find(Boolean);

@@ -114,10 +114,18 @@ class RaftObserverTest extends ObserverFixture {
 
     @Test
     void shouldLeaveLearnersOutOfTheQuorumWhenTheyAreKnown() {
-        observer.learners(Set.of(C));
+        observer.voters(Set.of(A, B));
         commit(0, A, 2, 1, B, C);
 
         assertThat(observer.status().quorum()).contains(new Quorum(2, 2, 2, 0, false));
+    }
+
+    @Test
+    void shouldCountAVoterAsNotConnectedWhenItHasNoLink() {
+        observer.voters(Set.of(A, B, C, MemberId.parse("dd")));
+        commit(0, A, 2, 1, B, C);
+
+        assertThat(observer.status().quorum()).contains(new Quorum(4, 3, 3, 0, false));
     }
 
     @Test
