@@ -32,7 +32,8 @@ final class ClusterFile {
      */
     record Learned(Map<MemberId, RelayMember> members, Set<MemberId> former) {}
 
-    private record Kept(ClusterId cluster, Optional<MemberId> local, List<MemberDocument> members, Set<MemberId> former) {}
+    private record Kept(
+            ClusterId cluster, Optional<MemberId> local, List<MemberDocument> members, Set<MemberId> former) {}
 
     ClusterFile(Path folder) {
         path = folder.resolve("cluster.json");

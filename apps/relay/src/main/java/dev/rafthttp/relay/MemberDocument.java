@@ -21,7 +21,13 @@ import org.jspecify.annotations.Nullable;
  * A member in JSON, for the file and the API. Its form is {@code {"name": …, "frontend": URL or [URL…], "target" or
  * "uplink": URL}}.
  */
-record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink, Optional<Boolean> learner) {
+record MemberDocument(
+        MemberId id,
+        String name,
+        List<URI> frontend,
+        Optional<URI> target,
+        Optional<URI> uplink,
+        Optional<Boolean> learner) {
 
     private static final String EITHER_SCHEME = "http(s)";
 
@@ -98,7 +104,8 @@ record MemberDocument(MemberId id, String name, List<URI> frontend, Optional<URI
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));
         }
-        return new RelayMember(id, name, frontends, nextHop.get(0), string(json.get("learner")).equals("true"));
+        return new RelayMember(
+                id, name, frontends, nextHop.get(0), string(json.get("learner")).equals("true"));
     }
 
     private static String string(@Nullable JsonElement element) {

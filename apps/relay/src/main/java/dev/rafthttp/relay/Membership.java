@@ -103,8 +103,7 @@ final class Membership {
         Optional<ClusterFile.Learned> kept = learned.flatMap(cluster -> cluster.read(topology));
         Set<MemberId> former = kept.map(ClusterFile.Learned::former).orElse(Set.of());
         Map<MemberId, RelayMember> all = new LinkedHashMap<>(given);
-        kept.ifPresent(known -> known.members()
-                .forEach((id, member) -> all.put(id, resumed(member, given.get(id)))));
+        kept.ifPresent(known -> known.members().forEach((id, member) -> all.put(id, resumed(member, given.get(id)))));
         all.keySet().removeIf(id -> changes.removed().contains(id) || former.contains(id));
         all.values().forEach(member -> names.put(member.id(), member.name()));
         state = new State(all, changes, former);

@@ -17,7 +17,6 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import java.net.URI;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -166,8 +165,12 @@ final class MembershipWatcher implements AutoCloseable {
         route();
         if (!lists.isEmpty()) {
             voters.accept(Stream.concat(
-                            listed.values().stream().filter(each -> !each.learner()).map(ListedMember::id),
-                            membership.all().stream().filter(each -> !each.learner()).map(RelayMember::id))
+                            listed.values().stream()
+                                    .filter(each -> !each.learner())
+                                    .map(ListedMember::id),
+                            membership.all().stream()
+                                    .filter(each -> !each.learner())
+                                    .map(RelayMember::id))
                     .collect(Collectors.toSet()));
         }
     }
@@ -289,7 +292,10 @@ final class MembershipWatcher implements AutoCloseable {
         found.values().stream()
                 .filter(member -> !unrouted.contains(member))
                 .forEach(member -> LOG.warn(
-                        "member {} cannot be routed: {}. This fixes it: {}", member.id(), member.reason(), member.fix()));
+                        "member {} cannot be routed: {}. This fixes it: {}",
+                        member.id(),
+                        member.reason(),
+                        member.fix()));
         unrouted = List.copyOf(found.values());
     }
 

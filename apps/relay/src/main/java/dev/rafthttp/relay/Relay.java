@@ -95,12 +95,17 @@ public final class Relay implements Service {
                 uploads());
         membership = read(names);
         watcher = options.discovery()
-                .map(discovery -> new MembershipWatcher(options, discovery, membership, proxies, names, traffic.raft()::voters, threads));
+                .map(discovery -> new MembershipWatcher(
+                        options, discovery, membership, proxies, names, traffic.raft()::voters, threads));
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
                 traffic.raft(),
                 safety.metrics(RelayMetrics.of(
-                        membership, this::unrouted, traffic, proxies, options.limits().encoding())));
+                        membership,
+                        this::unrouted,
+                        traffic,
+                        proxies,
+                        options.limits().encoding())));
         history = metricsApi.history(SHOWN);
         health = new Health(proxies::threads);
         RelayApi handler = new RelayApi(
@@ -145,11 +150,7 @@ public final class Relay implements Service {
 
     private Membership read(LogNames names) {
         try {
-            return new Membership(
-                    names,
-                    options,
-                    folders.take(Folders.STATE_DIR, options.stateDir()),
-                    proxies);
+            return new Membership(names, options, folders.take(Folders.STATE_DIR, options.stateDir()), proxies);
         } catch (CannotRunException e) {
             folders.close();
             proxies.close();

@@ -40,7 +40,12 @@ final class RelayMetrics {
         this.traffic = traffic;
     }
 
-    static List<Collector> of(Membership membership, Supplier<List<Unrouted>> unrouted, Traffic traffic, MemberProxies proxies, PeerEncoding encoding) {
+    static List<Collector> of(
+            Membership membership,
+            Supplier<List<Unrouted>> unrouted,
+            Traffic traffic,
+            MemberProxies proxies,
+            PeerEncoding encoding) {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
                 metrics.types(

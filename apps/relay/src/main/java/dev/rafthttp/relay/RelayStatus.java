@@ -94,7 +94,13 @@ final class RelayStatus {
     }
 
     /** @param run the ID of this run, which its events also have */
-    RelayStatus(Topology topology, Membership membership, Supplier<List<Unrouted>> unrouted, MemberProxies proxies, Traffic traffic, String run) {
+    RelayStatus(
+            Topology topology,
+            Membership membership,
+            Supplier<List<Unrouted>> unrouted,
+            MemberProxies proxies,
+            Traffic traffic,
+            String run) {
         this.topology = topology;
         this.membership = membership;
         this.unrouted = unrouted;

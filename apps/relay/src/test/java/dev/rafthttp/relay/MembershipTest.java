@@ -46,8 +46,7 @@ class MembershipTest {
             Optional.empty());
 
     private final LogNames names = new LogNames();
-    private final Membership membership =
-            new Membership(names, options, options.stateDir(), proxies);
+    private final Membership membership = new Membership(names, options, options.stateDir(), proxies);
 
     @AfterEach
     void close() {
@@ -101,7 +100,8 @@ class MembershipTest {
         file().write(ChangesFile.Changes.<RelayMember>none().without(Relays.A).without(Relays.B));
 
         try (LogLines log = LogLines.of(ChangesFile.class)) {
-            assertThat(new Membership(names, options, options.stateDir(), proxies).all()).isEmpty();
+            assertThat(new Membership(names, options, options.stateDir(), proxies).all())
+                    .isEmpty();
 
             assertThat(log.warnings())
                     .singleElement()

@@ -54,8 +54,7 @@ class UplinkDirectoryIT {
         }
     }
 
-    private FollowingRelay start(
-            LogNames names, Identity identity, DiscoveryOptions discovery, Optional<PeerTls> tls) {
+    private FollowingRelay start(LogNames names, Identity identity, DiscoveryOptions discovery, Optional<PeerTls> tls) {
         Topology topology = new Topology(identity.cluster(), identity.local(), discovery.ownUplink(), tls);
         FollowingRelay relay =
                 new FollowingRelay(names, topology, discovery, identity, folder.resolve("state-" + running.size()));
@@ -98,7 +97,9 @@ class UplinkDirectoryIT {
 
         assertThat(ofC.awaitMember(A).nextHop()).isEqualTo(uplinkOfA);
         assertThat(ofC.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
-        assertThat(ofA.awaitMember(C)).extracting(RelayMember::name, RelayMember::nextHop).containsExactly("new", uplinkOfC);
+        assertThat(ofA.awaitMember(C))
+                .extracting(RelayMember::name, RelayMember::nextHop)
+                .containsExactly("new", uplinkOfC);
         b.awaitRounds();
         assertThat(ofB.member(C)).as("before its own member lists it").isEmpty();
         b.lists(listedA, listedB, listedC);
@@ -155,7 +156,8 @@ class UplinkDirectoryIT {
         return start(
                 names,
                 new Identity(Relays.CLUSTER, Optional.of(local), List.of(member), Optional.of(list)),
-                FollowingRelay.discovery(Map.of(), OptionalInt.empty(), List.of(secure(uplinkOfA)), Optional.of(uplink)),
+                FollowingRelay.discovery(
+                        Map.of(), OptionalInt.empty(), List.of(secure(uplinkOfA)), Optional.of(uplink)),
                 Optional.of(tls));
     }
 }

@@ -65,7 +65,10 @@ final class FollowingTopology implements Topology {
             return;
         }
         String cluster = MemberUrls.named(members, MemberUrls::frontend);
-        start("all", members.get(0).host(), List.of("--initial-cluster=" + cluster, "--initial-cluster-token=" + token));
+        start(
+                "all",
+                members.get(0).host(),
+                List.of("--initial-cluster=" + cluster, "--initial-cluster-token=" + token));
     }
 
     @Override

@@ -98,7 +98,8 @@ class InsertionIT {
 
     private static Command.Result check(EtcdMember member, String timeout) {
         List<String> command = new ArrayList<>(member.urls().host().prefix());
-        command.addAll(Jvm.rafthttp(List.of("insert", "check", "--timeout=" + timeout)).words());
+        command.addAll(
+                Jvm.rafthttp(List.of("insert", "check", "--timeout=" + timeout)).words());
         return Command.of(command).timeout(ClusterScenarios.PATIENCE).run();
     }
 }

@@ -62,7 +62,8 @@ class KubernetesIT {
         try (ControlPlane kubernetes = new ControlPlane(host, etcd, work)) {
             kubernetes.start();
             try (ChildProcess workload = host.start(
-                    List.of("python3", "-B", script, work.toString(), "1", String.valueOf(PODS)), work.resolve("workload.log"))) {
+                    List.of("python3", "-B", script, work.toString(), "1", String.valueOf(PODS)),
+                    work.resolve("workload.log"))) {
                 awaitWorkload(workload, () -> Files.exists(work.resolve("grown")));
                 awaitProbes(workload, work);
 
@@ -92,7 +93,8 @@ class KubernetesIT {
     private static void awaitWorkload(ChildProcess workload, Callable<Boolean> condition) {
         await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(500))
-                .failFast(() -> assertThat(workload.isAlive()).as(workload::output).isTrue())
+                .failFast(() ->
+                        assertThat(workload.isAlive()).as(workload::output).isTrue())
                 .until(condition);
     }
 

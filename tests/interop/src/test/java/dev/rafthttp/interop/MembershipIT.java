@@ -85,7 +85,8 @@ class MembershipIT {
     /** Waits until each relay has exactly the cluster's members and all their streams, and then for more puts. */
     private static void awaitRelays(EtcdCluster cluster, WriteLoad load, Set<EtcdMember> learners) {
         List<String> expected = cluster.members().stream()
-                .map(member -> describe(member.name(), "[\"" + member.urls().frontend() + "\"]", learners.contains(member)))
+                .map(member ->
+                        describe(member.name(), "[\"" + member.urls().frontend() + "\"]", learners.contains(member)))
                 .toList();
         for (Relay relay : cluster.topology().relays()) {
             await().atMost(ClusterScenarios.PATIENCE)
@@ -96,10 +97,14 @@ class MembershipIT {
                                 .as(relay::lastWarnings)
                                 .map(JsonElement::getAsJsonObject)
                                 .map(member -> describe(
-                                        member.get("name").getAsString(), member.get("frontend"), member.has("learner")))
+                                        member.get("name").getAsString(),
+                                        member.get("frontend"),
+                                        member.has("learner")))
                                 .containsExactlyInAnyOrderElementsOf(expected);
                         assertThat(status.getAsJsonArray("unrouted")).isEmpty();
-                        assertThat(relay.detachedStreams()).as(relay::lastWarnings).isEmpty();
+                        assertThat(relay.detachedStreams())
+                                .as(relay::lastWarnings)
+                                .isEmpty();
                     });
         }
         load.awaitMore(200, ClusterScenarios.PATIENCE);

@@ -68,7 +68,8 @@ public final class InsertCheckCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         Logs logs = log.check(errors);
-        long nanos = Values.duration(TIMEOUT, timeout, errors).orElse(USUAL_TIMEOUT).toNanos();
+        long nanos =
+                Values.duration(TIMEOUT, timeout, errors).orElse(USUAL_TIMEOUT).toNanos();
         long start = System.nanoTime();
         InsertionCheck result;
         try (SidecarHttp http = relay.open(errors)) {

@@ -57,7 +57,8 @@ record InsertionCheck(String summary, List<String> problems) {
                     String from = names.getOrDefault(proxy.member(), proxy.member());
                     String to = names.getOrDefault(peer.id(), peer.id());
                     problems.add("the streams from " + from + " to " + to + " do not pass the relay\n  fix: restart "
-                            + from + " so that it listens only at its target, and see that " + to + " and all relays run");
+                            + from + " so that it listens only at its target, and see that " + to
+                            + " and all relays run");
                 }
             }
         }
@@ -66,7 +67,8 @@ record InsertionCheck(String summary, List<String> problems) {
                     + " streams could not be decoded; the relay's log names their senders");
         }
         return new InsertionCheck(
-                "all " + names.size() + " members are routed, and all " + streams + " streams pass this relay", problems);
+                "all " + names.size() + " members are routed, and all " + streams + " streams pass this relay",
+                problems);
     }
 
     List<String> lines() {

@@ -44,7 +44,9 @@ final class InsertionPlan {
         Set<String> schemes = distinct(member -> peerUrl(member).getScheme());
         if (schemes.size() != 1) {
             throw new IllegalArgumentException(
-                    members.isEmpty() ? "it lists no member" : "its peer URLs are http and https: expected one of them");
+                    members.isEmpty()
+                            ? "it lists no member"
+                            : "its peer URLs are http and https: expected one of them");
         }
         scheme = schemes.iterator().next();
         if (distinct(InsertionPlan::name).size() < members.size()) {
@@ -105,7 +107,8 @@ final class InsertionPlan {
             }
         }
         lines.add("");
-        lines.add("# 1. Start the " + (isOnOneHost ? "relay" : "relays") + ". Until step 2, each member is reported as unrouted.");
+        lines.add("# 1. Start the " + (isOnOneHost ? "relay" : "relays")
+                + ". Until step 2, each member is reported as unrouted.");
         if (isOnOneHost) {
             lines.add(relay(List.of(targets(members))));
         } else {

@@ -126,8 +126,7 @@ final class RelayChecks {
         Map<String, List<URI>> listeners =
                 names.isEmpty() && listenUplink.isEmpty() ? nextHops() : listeners(listenUplink);
         boolean arePlain = PeerTlsOptions.areAllPlain(listeners);
-        Optional<PeerTls> tls =
-                flags.tls.check(listeners, !PeerTlsOptions.areAllPlain(nextHops()), called::of, errors);
+        Optional<PeerTls> tls = flags.tls.check(listeners, !PeerTlsOptions.areAllPlain(nextHops()), called::of, errors);
         if (!listeners.containsKey(RelayFlags.TARGETS)) {
             flags.tls.checkNextHops(nextHops(), arePlain, errors);
         }
@@ -157,7 +156,8 @@ final class RelayChecks {
         Object owner = derived.map(known -> known.local().<Object>map(id -> id).orElse(known.cluster()))
                 .orElse(local.orElse("cluster"));
         Path folder = stateDir.orElseGet(() -> Folders.usual(owner, "relay"));
-        DiscoveryOptions discovery = new DiscoveryOptions(frontends, targets, portOffset, join, ownUplink, DiscoveryOptions.INTERVAL);
+        DiscoveryOptions discovery =
+                new DiscoveryOptions(frontends, targets, portOffset, join, ownUplink, DiscoveryOptions.INTERVAL);
         return new Checked(
                 derived,
                 new IdentityLookup(discovery, local, cluster, tls, forwardProxy, folder),
@@ -271,7 +271,9 @@ final class RelayChecks {
             require(RelayFlags.TARGETS, flags.peering.targets, direct);
         }
         for (String name : direct) {
-            if (portOffset.isPresent() && frontends.containsKey(name) && targetOf(name).isEmpty()) {
+            if (portOffset.isPresent()
+                    && frontends.containsKey(name)
+                    && targetOf(name).isEmpty()) {
                 errors.add(
                         RelayFlags.TARGET_PORT_OFFSET,
                         String.valueOf(flags.peering.targetPortOffset),
@@ -314,7 +316,8 @@ final class RelayChecks {
             }
             given.stream()
                     .filter(name -> !name.equals(local))
-                    .forEach(name -> errors.add(RelayFlags.TARGETS, name, "only " + local + ", as in " + RelayFlags.LOCAL));
+                    .forEach(name ->
+                            errors.add(RelayFlags.TARGETS, name, "only " + local + ", as in " + RelayFlags.LOCAL));
         }
     }
 
@@ -361,7 +364,9 @@ final class RelayChecks {
     /** The URLs that the relay dials, by the option that gives them. */
     private Map<String, List<URI>> nextHops() {
         Map<String, List<URI>> urls = new LinkedHashMap<>();
-        urls.put(RelayFlags.TARGETS, targets.values().stream().flatMap(List::stream).toList());
+        urls.put(
+                RelayFlags.TARGETS,
+                targets.values().stream().flatMap(List::stream).toList());
         urls.put(RelayFlags.JOIN, join);
         urls.put(RelayFlags.UPLINKS, List.copyOf(uplinks.values()));
         return urls;

@@ -64,13 +64,17 @@ final class RelayFlags {
                 description = "with --initial-cluster and --cluster-id, the IDs that cannot be derived (default: none)")
         @Nullable String memberIds;
 
-        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "the only cluster to accept (default: derived from --initial-cluster, or else learned)")
+        @Option(
+                names = CLUSTER_ID,
+                paramLabel = "HEX",
+                description = "the only cluster to accept (default: derived from --initial-cluster, or else learned)")
         @Nullable String clusterId;
 
         @Option(
                 names = LOCAL,
                 paramLabel = "NAME",
-                description = "the name or ID of the member that this relay stands beside (default: none, it stands in front of all of them)")
+                description =
+                        "the name or ID of the member that this relay stands beside (default: none, it stands in front of all of them)")
         @Nullable String local;
 
         @Option(
@@ -78,7 +82,8 @@ final class RelayFlags {
                 paramLabel = "true|false",
                 arity = "0..1",
                 fallbackValue = "true",
-                description = "follow the members that the targets list; false: only the API changes them (default true)")
+                description =
+                        "follow the members that the targets list; false: only the API changes them (default true)")
         @Nullable String followMembers;
     }
 
@@ -93,7 +98,8 @@ final class RelayFlags {
         @Option(
                 names = TARGET_PORT_OFFSET,
                 paramLabel = "N",
-                description = "a member also may listen at its peer URL with N added to the port (default: no such rule)")
+                description =
+                        "a member also may listen at its peer URL with N added to the port (default: no such rule)")
         @Nullable String targetPortOffset;
 
         @Option(
@@ -117,7 +123,8 @@ final class RelayFlags {
         @Option(
                 names = UPLINKS,
                 paramLabel = "b=URL,…",
-                description = "with --local and --initial-cluster, where the relay of each other member listens for uplinks")
+                description =
+                        "with --local and --initial-cluster, where the relay of each other member listens for uplinks")
         @Nullable String uplinks;
 
         @Option(

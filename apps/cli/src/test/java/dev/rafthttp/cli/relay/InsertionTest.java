@@ -18,7 +18,8 @@ class InsertionTest {
         List<String> json = new ArrayList<>();
         for (String member : members.split(" ", -1)) {
             String[] parts = member.split("=", 2);
-            json.add("{\"ID\":%d,\"name\":\"%s\",\"peerURLs\":[\"%s\"]}".formatted(10 + json.size(), parts[0], parts[1]));
+            json.add("{\"ID\":%d,\"name\":\"%s\",\"peerURLs\":[\"%s\"]}"
+                    .formatted(10 + json.size(), parts[0], parts[1]));
         }
         String list = "{\"header\":{\"cluster_id\":18446744073709551615},\"members\":" + json + "}";
         return new InsertionPlan(
@@ -53,7 +54,9 @@ class InsertionTest {
         "a=unix://x:1, 10, 0 peer URLs"
     })
     void shouldSayWhyWhenThereIsNoPlan(String members, int offset, String why) {
-        assertThatIllegalArgumentException().isThrownBy(() -> plan(members, offset)).withMessageContaining(why);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> plan(members, offset))
+                .withMessageContaining(why);
     }
 
     @Test

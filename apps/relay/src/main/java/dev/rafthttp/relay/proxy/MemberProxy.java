@@ -20,7 +20,6 @@ import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.PostInspector;
-import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.relay.forwarding.Uplink;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;

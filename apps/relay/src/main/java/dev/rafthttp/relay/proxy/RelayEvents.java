@@ -37,7 +37,12 @@ public final class RelayEvents implements Coupling.Listener {
     private final Repeated<Refusal, String> refusals;
 
     private record Member(
-            MemberId member, String name, List<URI> frontend, Optional<URI> target, Optional<URI> uplink, boolean learner) {}
+            MemberId member,
+            String name,
+            List<URI> frontend,
+            Optional<URI> target,
+            Optional<URI> uplink,
+            boolean learner) {}
 
     private record MemberRemoved(MemberId member, Optional<MemberId> toldBy, String reason) {}
 

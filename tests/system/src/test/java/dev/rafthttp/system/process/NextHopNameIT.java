@@ -51,7 +51,7 @@ class NextHopNameIT {
                         List.of("-Djdk.net.hosts.file=" + hosts),
                         List.of(
                                 "relay",
-"--follow-members=false",
+                                "--follow-members=false",
                                 "--initial-cluster=a=" + frontend,
                                 "--targets=a=http://member.example:"
                                         + member.getAddress().getPort(),

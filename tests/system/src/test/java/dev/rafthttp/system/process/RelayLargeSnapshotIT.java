@@ -62,7 +62,7 @@ class RelayLargeSnapshotIT {
                         List.of("-Xmx128m", "-XX:MaxDirectMemorySize=128m"),
                         List.of(
                                 "relay",
-"--follow-members=false",
+                                "--follow-members=false",
                                 "--initial-cluster=a=" + frontend + ",b=" + Relays.freeUrl(),
                                 "--member-ids=a=a,b=b",
                                 "--cluster-id=cafe",

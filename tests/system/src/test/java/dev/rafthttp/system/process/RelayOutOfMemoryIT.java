@@ -47,7 +47,7 @@ class RelayOutOfMemoryIT {
         relay = new OutOfMemoryFixture(
                 List.of(
                         "relay",
-"--follow-members=false",
+                        "--follow-members=false",
                         "--initial-cluster=a=" + FRONTEND + ",b=" + Relays.freeUrl(),
                         "--member-ids=a=a,b=b",
                         "--cluster-id=cafe",

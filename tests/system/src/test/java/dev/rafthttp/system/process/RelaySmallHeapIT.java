@@ -71,7 +71,7 @@ class RelaySmallHeapIT {
                         List.of("-Xmx" + HEAP_MIB + "m"),
                         List.of(
                                 "relay",
-"--follow-members=false",
+                                "--follow-members=false",
                                 "--initial-cluster=a=" + frontend + ",b=" + Relays.freeUrl(),
                                 "--member-ids=a=a,b=b",
                                 "--cluster-id=cafe",
