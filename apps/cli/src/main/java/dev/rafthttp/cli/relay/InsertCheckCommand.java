@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.relay;
 
-import com.google.gson.JsonParseException;
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
@@ -8,19 +8,14 @@ import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Values;
+import dev.rafthttp.cli.tap.TapClient;
 import dev.rafthttp.cli.tap.TapSource;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.client.ContentResponse;
-import org.eclipse.jetty.http.HttpMethod;
-import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,10 +67,10 @@ public final class InsertCheckCommand implements Callable<Integer> {
                 Values.duration(TIMEOUT, timeout, errors).orElse(USUAL_TIMEOUT).toNanos();
         long start = System.nanoTime();
         InsertionCheck result;
-        try (SidecarHttp http = relay.open(errors)) {
+        try (TapClient client = relay.connect(true, errors)) {
             logs.apply(new LogNames());
             do {
-                result = ask(http);
+                result = ask(client);
             } while (!result.problems().isEmpty()
                     && System.nanoTime() - start < nanos
                     && !stop.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
@@ -84,16 +79,11 @@ public final class InsertCheckCommand implements Callable<Integer> {
         return result.problems().isEmpty() ? 0 : 1;
     }
 
-    private static InsertionCheck ask(SidecarHttp http) throws InterruptedException {
+    private static InsertionCheck ask(TapClient client) throws InterruptedException {
         try {
-            ContentResponse response = http.ask(HttpMethod.GET, "/v1/status");
-            if (response.getStatus() != HttpStatus.OK_200) {
-                throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
-            }
-            return InsertionCheck.of(response.getContentAsString());
-        } catch (IOException | JsonParseException e) {
-            return new InsertionCheck(
-                    "", List.of("there is no status of a relay at " + http + ": " + Failures.brief(e)));
+            return InsertionCheck.of(client.status());
+        } catch (CannotRunException e) {
+            return new InsertionCheck("", List.of("there is no status of a relay: " + e.getMessage()));
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.relay;
 
 import com.google.gson.Gson;
-import com.google.gson.JsonParseException;
+import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +35,11 @@ record InsertionCheck(String summary, List<String> problems) {
 
     private record Lane(boolean attached) {}
 
-    /** @throws JsonParseException if the text is not the status of a relay */
-    static InsertionCheck of(String json) {
+    /** @param json the response to {@code GET /v1/status} */
+    static InsertionCheck of(JsonObject json) {
         Status status = new Gson().fromJson(json, Status.class);
-        if (status == null || status.members() == null || status.unrouted() == null || status.proxies() == null) {
-            throw new JsonParseException("it lacks members, unrouted or proxies");
+        if (status.members() == null || status.unrouted() == null || status.proxies() == null) {
+            return new InsertionCheck("", List.of("--node is a sidecar: expected a relay"));
         }
         Map<String, String> names = status.members().stream().collect(Collectors.toMap(Member::id, Member::name));
         Set<String> unrouted = status.unrouted().stream().map(Unrouted::id).collect(Collectors.toSet());

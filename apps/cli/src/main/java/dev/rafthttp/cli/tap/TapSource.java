@@ -6,7 +6,6 @@ import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.sidecarclient.internal.SidecarAddress;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.net.URI;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -41,17 +40,6 @@ public final class TapSource {
         Optional<TrustedCa> trusted = access.trusted(errors);
         errors.throwIfAny();
         return new TapClient(url.orElseThrow(), token, trusted, json);
-    }
-
-    /** The same for other requests than the tap. */
-    public SidecarHttp open(ValidationErrors errors) {
-        Optional<URI> url = address(NODE, node, errors);
-        Optional<TokenFile> token = access.token(errors);
-        Optional<TrustedCa> trusted = access.trusted(errors);
-        errors.throwIfAny();
-        SidecarHttp http = new SidecarHttp(url.orElseThrow(), token, trusted);
-        http.start();
-        return http;
     }
 
     /** Reads the URL of a sidecar or relay; empty if it is invalid. */

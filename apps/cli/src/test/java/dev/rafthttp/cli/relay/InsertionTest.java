@@ -3,6 +3,7 @@ package dev.rafthttp.cli.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.google.gson.JsonParser;
 import dev.rafthttp.relay.discovery.MemberList;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -62,11 +63,12 @@ class InsertionTest {
     @Test
     void shouldNameEachProblemOnceWhenMembersAreUnroutedOrBypassTheRelay() {
         String half = "{msgapp: {attached: false}, message: {attached: true}}";
-        InsertionCheck check = InsertionCheck.of("""
+        InsertionCheck check = InsertionCheck.of(
+                JsonParser.parseString("""
                 {members: [{id: a1, name: a}, {id: b1, name: b}, {id: c1, name: c}], corrupt: 2,
                  unrouted: [{id: c1, name: c, reason: why, fix: how}],
                  proxies: [{member: a1, peers: [{id: b1, lanes: %s}, {id: c1, lanes: %s}]}]}
-                """.formatted(half, half));
+                """.formatted(half, half)).getAsJsonObject());
 
         assertThat(check.lines())
                 .map(problem -> problem.lines().findFirst().orElseThrow())

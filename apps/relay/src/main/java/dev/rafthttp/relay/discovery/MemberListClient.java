@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.client.CompletableResponseListener;
 import org.eclipse.jetty.client.ContentResponse;
@@ -37,7 +36,6 @@ import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /** Asks members and other relays for their lists of members. Used by one thread at a time; any thread may close it. */
@@ -89,11 +87,7 @@ public final class MemberListClient implements AutoCloseable {
      * @param isAlone whether targets are behind the forward proxy, as uplinks always are
      * @param threads shared, and neither started nor stopped here
      */
-    public MemberListClient(
-            Optional<PeerTls> tls,
-            Optional<URI> forwardProxy,
-            boolean isAlone,
-            RelayThreads threads) {
+    public MemberListClient(Optional<PeerTls> tls, Optional<URI> forwardProxy, boolean isAlone, RelayThreads threads) {
         this.tls = tls;
         this.forwardProxy = forwardProxy;
         this.isAlone = isAlone;

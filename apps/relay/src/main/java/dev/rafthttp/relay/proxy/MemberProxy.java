@@ -200,7 +200,8 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** The configuration of the transport that proxies a member. */
-    private static TransportConfig.Builder config(RelayMember member, Topology topology, Duration grace, Limits limits) {
+    private static TransportConfig.Builder config(
+            RelayMember member, Topology topology, Duration grace, Limits limits) {
         TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
                 .serverVersion(DEFAULT_VERSION)
