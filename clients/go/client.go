@@ -98,25 +98,36 @@ func (e *WrongSidecarError) Error() string {
 // messages out, messages in, and events. A request that has ended is repeated, after 100 ms at first and at most 1 s later.
 // All methods may be called from any goroutine.
 type Client[M any] struct {
-	config    Config
-	codec     Codec[M]
-	raft      Raft[M]
-	api       *api
-	log       *slog.Logger
-	context   context.Context
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
-	stopping  sync.Once
-	queue     atomic.Pointer[queue]
-	dropped   atomic.Uint64
-	proposals chan M
-	reports   *reports
-	events    events
-	peers     peers
+	config   Config
+	codec    Codec[M]
+	node     Groups[M]
+	api      *api
+	log      *slog.Logger
+	context  context.Context
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
+	stopping sync.Once
+	queue    atomic.Pointer[queue]
+	dropped  atomic.Uint64
+	reports  *reports
+	events   events
+	peers    peers
+	uploads  uploads
 }
 
 // Start begins to send and to receive, now or as soon as there is a sidecar. It fails only if the URL is of another form.
 func Start[M any](config Config, codec Codec[M], raft Raft[M]) (*Client[M], error) {
+	c, err := newClient(config, codec)
+	if err != nil {
+		return nil, err
+	}
+	node := &oneGroup[M]{raft: raft, codec: codec, log: c.log, proposals: make(chan M, maxProposals)}
+	c.run(func() { node.propose(c.context) })
+	c.start(node)
+	return c, nil
+}
+
+func newClient[M any](config Config, codec Codec[M]) (*Client[M], error) {
 	if config.Log == nil {
 		config.Log = slog.Default()
 	}
@@ -124,19 +135,21 @@ func Start[M any](config Config, codec Codec[M], raft Raft[M]) (*Client[M], erro
 	if err != nil {
 		return nil, err
 	}
-	c := &Client[M]{config: config, codec: codec, raft: raft, api: api, log: config.Log.With("sidecar", config.URL),
-		proposals: make(chan M, maxProposals), reports: newReports()}
+	c := &Client[M]{config: config, codec: codec, api: api, log: config.Log.With("sidecar", config.URL), reports: newReports()}
 	c.context, c.cancel = context.WithCancel(context.Background())
 	c.events.began = make(chan struct{})
 	c.peers.changed = make(chan struct{}, 1)
 	c.queue.Store(closedQueue())
-	c.run(func() { c.reports.tell(c.context, raft) })
-	c.run(c.propose)
+	return c, nil
+}
+
+func (c *Client[M]) start(node Groups[M]) {
+	c.node = node
+	c.run(func() { c.reports.tell(c.context, node) })
 	c.run(c.tellPeers)
 	c.run(func() { c.again("events", c.listen) })
 	c.run(func() { c.again("messages out", c.send) })
 	c.run(func() { c.again("messages in", c.receive) })
-	return c, nil
 }
 
 func (c *Client[M]) run(task func()) {

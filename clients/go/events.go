@@ -30,10 +30,21 @@ func (id hexID) MarshalText() ([]byte, error) {
 	return strconv.AppendUint(nil, uint64(id), 16), nil
 }
 
+// decimalID is a group's or replica's ID as the sidecar writes it.
+type decimalID uint64
+
+func (id *decimalID) UnmarshalText(text []byte) error {
+	value, err := strconv.ParseUint(string(text), 10, 64)
+	*id = decimalID(value)
+	return err
+}
+
 // event has the data of all events that the client uses.
 type event struct {
 	Run, Status, Reason string
 	Peer, ToldBy        hexID
+	Group, Replica      decimalID
+	Groups              []decimalID
 }
 
 // listen is one GET of all events, until the sidecar ends it.
@@ -86,8 +97,16 @@ func (c *Client[M]) happened(name string, data event) {
 		c.begun(data.Run)
 	case "unreachable":
 		c.reports.unreachable(uint64(data.Peer))
+	case "groups-dropped":
+		for _, group := range data.Groups {
+			c.reports.dropped(uint64(data.Peer), uint64(group))
+		}
 	case "snapshot-status":
-		c.reports.snapshotEnded(uint64(data.Peer), data.Status == "finish")
+		to := address{member: uint64(data.Peer), group: uint64(data.Group), replica: uint64(data.Replica)}
+		if to.group == 0 {
+			to.replica = to.member
+		}
+		c.reports.snapshotEnded(to, data.Status == "finish")
 	case "missed":
 		// The end of a snapshot may be among the events that are no longer kept.
 		c.reports.snapshotsLost(asMessage, withData)

@@ -6,7 +6,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
+	"sync"
 )
 
 const (
@@ -29,13 +31,22 @@ func (c *Client[M]) receive(ctx context.Context, connected func()) error {
 	defer response.Body.Close()
 	connected()
 	in := bufio.NewReaderSize(response.Body, readBytes)
-	var length [lengthBytes]byte
+	var header [envelopeBytes]byte
 	var buffer []byte
 	for {
-		if _, err := io.ReadFull(in, length[:]); err != nil {
+		if _, err := io.ReadFull(in, header[:lengthBytes]); err != nil {
 			return fmt.Errorf("the sidecar ended its response: %w", err)
 		}
-		size := binary.BigEndian.Uint64(length[:])
+		var envelope Envelope[M]
+		size := binary.BigEndian.Uint64(header[:])
+		if size == envelopeMarker {
+			if _, err := io.ReadFull(in, header[:]); err != nil {
+				return fmt.Errorf("the sidecar ended its response: %w", err)
+			}
+			envelope.Group = binary.BigEndian.Uint64(header[:])
+			envelope.Member = binary.BigEndian.Uint64(header[lengthBytes:])
+			size = binary.BigEndian.Uint64(header[2*lengthBytes:])
+		}
 		if size > maxMessageBytes {
 			return fmt.Errorf("the sidecar announces a message of %d bytes, above the limit of %d", size, maxMessageBytes)
 		}
@@ -45,41 +56,66 @@ func (c *Client[M]) receive(ctx context.Context, connected func()) error {
 		if _, err := io.ReadFull(in, buffer[:size]); err != nil {
 			return fmt.Errorf("the sidecar ended its response: %w", err)
 		}
-		message, err := c.codec.Unmarshal(buffer[:size])
-		if err != nil {
+		if envelope.Message, err = c.codec.Unmarshal(buffer[:size]); err != nil {
 			return fmt.Errorf("the sidecar sent what is no message: %w", err)
 		}
-		c.take(ctx, message)
+		logRefusal(ctx, c.log, c.node.Step(ctx, envelope))
 	}
 }
 
-func (c *Client[M]) take(ctx context.Context, message M) {
-	if c.codec.Describe(message).IsProposal {
-		select {
-		case c.proposals <- message:
-		default:
-			c.log.Debug("dropped a proposal: too many wait for a leader", "limit", maxProposals)
-		}
-		return
+// Raft refuses messages for good reasons, and the sender asks again.
+func logRefusal(ctx context.Context, log *slog.Logger, err error) {
+	if err != nil && ctx.Err() == nil {
+		log.Debug("Raft has not taken a message", "reason", err)
 	}
-	c.step(ctx, message)
+}
+
+// oneGroup is a node whose messages belong to no group.
+type oneGroup[M any] struct {
+	raft      Raft[M]
+	codec     Codec[M]
+	log       *slog.Logger
+	proposals chan M
+	warning   sync.Once
+}
+
+func (n *oneGroup[M]) Step(ctx context.Context, envelope Envelope[M]) error {
+	if envelope.Group != 0 {
+		n.warning.Do(func() {
+			n.log.Warn("messages of groups are dropped: expected StartGroups", "group", envelope.Group, "member", envelope.Member)
+		})
+		return nil
+	}
+	if !n.codec.Describe(envelope.Message).IsProposal {
+		return n.raft.Step(ctx, envelope.Message)
+	}
+	select {
+	case n.proposals <- envelope.Message:
+	default:
+		n.log.Debug("dropped a proposal: too many wait for a leader", "limit", maxProposals)
+	}
+	return nil
 }
 
 // propose gives Raft the proposals that other members have passed on.
-func (c *Client[M]) propose() {
+func (n *oneGroup[M]) propose(ctx context.Context) {
 	for {
 		select {
-		case message := <-c.proposals:
-			c.step(c.context, message)
-		case <-c.context.Done():
+		case message := <-n.proposals:
+			logRefusal(ctx, n.log, n.raft.Step(ctx, message))
+		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// Raft refuses messages for good reasons, and the sender asks again.
-func (c *Client[M]) step(ctx context.Context, message M) {
-	if err := c.raft.Step(ctx, message); err != nil && ctx.Err() == nil {
-		c.log.Debug("Raft has not taken a message", "reason", err)
+func (n *oneGroup[M]) ReportUnreachable(member uint64) { n.raft.ReportUnreachable(member) }
+
+// ReportDropped is about groups, which this node does not have.
+func (n *oneGroup[M]) ReportDropped(_, _ uint64) {}
+
+func (n *oneGroup[M]) ReportSnapshot(member, group, _ uint64, received bool) {
+	if group == 0 {
+		n.raft.ReportSnapshot(member, received)
 	}
 }

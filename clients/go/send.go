@@ -2,11 +2,11 @@ package sidecar
 
 import (
 	"context"
-	"encoding/binary"
+
 	"errors"
 	"io"
 	"net/http"
-	"slices"
+
 	"sync"
 )
 
@@ -16,34 +16,33 @@ const (
 	// As much as the sidecar itself keeps for a peer, and far more than Raft has under way.
 	maxQueued      = 4096
 	maxQueuedBytes = 64 << 20
+	// What a message counts beside its size, so that many small ones are bounded too.
+	frameBytes = 128
+	// What a group may write in one turn.
+	quantumBytes = 16 << 10
 )
 
 // Send sends messages to the members in their To fields. It never blocks. Messages are dropped if there is no connection to
 // the sidecar now, or if 4,096 messages or 64 MiB wait for it. Raft is told of what is lost: by ReportSnapshot for a MsgSnap,
 // and otherwise by ReportUnreachable.
 func (c *Client[M]) Send(messages []M) {
-	for _, message := range messages {
-		description := c.codec.Describe(message)
-		frame := frame{to: description.To, isSnapshot: description.IsSnapshot}
-		var err error
-		if frame.message, err = c.codec.Marshal(message); err != nil {
-			c.log.Error("a message cannot be written", "to", frame.to, "reason", err)
-		}
-		if frame.isSnapshot {
-			c.reports.snapshotBegan(frame.to, asMessage)
-		}
-		if err != nil || !c.queue.Load().offer(frame) {
-			c.lost(frame)
-		}
+	envelopes := make([]Envelope[M], len(messages))
+	for i, message := range messages {
+		envelopes[i].Message = message
 	}
+	c.SendGroups(envelopes)
 }
 
-func (c *Client[M]) lost(frame frame) {
+// lost tells Raft of a message that is dropped. An outage concerns all groups.
+func (c *Client[M]) lost(frame frame, isOutage bool) {
 	c.dropped.Add(1)
-	if frame.isSnapshot {
-		c.reports.snapshotEnded(frame.to, false)
-	} else {
-		c.reports.unreachable(frame.to)
+	switch {
+	case frame.isSnapshot:
+		c.reports.snapshotEnded(frame.address, false)
+	case isOutage || frame.group == 0:
+		c.reports.unreachable(frame.member)
+	default:
+		c.reports.dropped(frame.member, frame.group)
 	}
 }
 
@@ -62,8 +61,10 @@ func (c *Client[M]) send(ctx context.Context, connected func()) error {
 	defer func() {
 		// What was written may have been in a buffer when the connection broke.
 		queue.close()
-		for _, frame := range queue.frames {
-			c.lost(frame)
+		for _, flow := range queue.turns {
+			for _, frame := range flow.frames {
+				c.lost(frame, true)
+			}
 		}
 		for peer := range queue.written {
 			c.reports.unreachable(peer)
@@ -80,27 +81,29 @@ func (c *Client[M]) send(ctx context.Context, connected func()) error {
 	return errors.New("the sidecar ended the request")
 }
 
-// A frame is a message that waits to be written.
-type frame struct {
-	message    []byte
-	to         uint64
-	isSnapshot bool
-}
-
-// A queue holds what waits for one connection. It is the body of the request: a u64 length, big-endian, before each message.
+// A queue holds what waits for one connection, and is the body of the request. Groups take turns, by deficit round robin.
 type queue struct {
 	mutex    sync.Mutex
 	isFilled *sync.Cond
 	isClosed bool
-	frames   []frame
-	bytes    int
-	written  map[uint64]struct{}
-	// Only for Read.
-	rest []byte
+	// The groups that have messages, and the same in the order of their turns.
+	flows   map[uint64]*flow
+	turns   []*flow
+	bytes   int
+	written map[uint64]struct{}
+	// Only for Read: what is left of the last frame.
+	header, rest []byte
+	scratch      [envelopeBytes + lengthBytes]byte
+}
+
+// A flow has the messages of one group.
+type flow struct {
+	frames         []frame
+	bytes, deficit int
 }
 
 func newQueue() *queue {
-	q := &queue{written: map[uint64]struct{}{}}
+	q := &queue{flows: map[uint64]*flow{}, written: map[uint64]struct{}{}}
 	q.isFilled = sync.NewCond(&q.mutex)
 	return q
 }
@@ -111,45 +114,91 @@ func closedQueue() *queue {
 	return q
 }
 
-// offer adds a frame if there is capacity. A large one is accepted if no other waits.
-func (q *queue) offer(frame frame) bool {
+// offer adds the frames for which there is capacity, and returns the others.
+func (q *queue) offer(frames []frame) (refused []frame, isClosed bool) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	isFull := len(q.frames) >= maxQueued || q.bytes+len(frame.message) > maxQueuedBytes
-	if q.isClosed || isFull && len(q.frames) > 0 {
+	if q.isClosed {
+		return frames, true
+	}
+	for _, frame := range frames {
+		if !q.add(frame) {
+			refused = append(refused, frame)
+		}
+	}
+	q.isFilled.Signal()
+	return refused, false
+}
+
+// add accepts a large frame if no other waits. A group may queue as many bytes as stay free, so a flood leaves half to the others.
+func (q *queue) add(frame frame) bool {
+	own := q.flows[frame.group]
+	if own == nil {
+		own = &flow{deficit: quantumBytes}
+	}
+	free := maxQueuedBytes - q.bytes - frame.weight()
+	isFull := len(own.frames) >= maxQueued || free < 0 || frame.group != 0 && own.bytes > free
+	if isFull && len(q.turns) > 0 {
 		return false
 	}
-	q.frames = append(q.frames, frame)
-	q.bytes += len(frame.message)
-	q.isFilled.Signal()
+	if len(own.frames) == 0 {
+		q.flows[frame.group] = own
+		q.turns = append(q.turns, own)
+	}
+	own.frames = append(own.frames, frame)
+	own.bytes += frame.weight()
+	q.bytes += frame.weight()
 	return true
+}
+
+func (f frame) weight() int {
+	return len(f.message) + frameBytes
+}
+
+// next removes the frame whose turn it is. There must be one.
+func (q *queue) next() frame {
+	for q.turns[0].frames[0].weight() > q.turns[0].deficit {
+		q.turns[0].deficit += quantumBytes
+		q.turns = append(q.turns[1:], q.turns[0])
+	}
+	own := q.turns[0]
+	first := own.frames[0]
+	own.frames[0], own.frames = frame{}, own.frames[1:]
+	own.deficit -= first.weight()
+	own.bytes -= first.weight()
+	q.bytes -= first.weight()
+	if len(own.frames) == 0 {
+		delete(q.flows, first.group)
+		q.turns = q.turns[1:]
+	}
+	return first
 }
 
 // Read waits for messages, and fills the buffer with as many as there are.
 func (q *queue) Read(buffer []byte) (int, error) {
-	filled := copy(buffer, q.rest)
-	q.rest = q.rest[filled:]
+	filled := q.copyRest(buffer)
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	for filled == 0 && len(q.frames) == 0 && !q.isClosed {
+	for filled == 0 && len(q.turns) == 0 && !q.isClosed {
 		q.isFilled.Wait()
 	}
 	if q.isClosed {
 		return filled, io.EOF
 	}
-	taken := 0
-	for ; taken < len(q.frames) && len(buffer)-filled >= lengthBytes; taken++ {
-		frame := q.frames[taken]
-		binary.BigEndian.PutUint64(buffer[filled:], uint64(len(frame.message)))
-		filled += lengthBytes
-		copied := copy(buffer[filled:], frame.message)
-		filled += copied
-		q.rest = frame.message[copied:]
-		q.bytes -= len(frame.message)
-		q.written[frame.to] = struct{}{}
+	for filled < len(buffer) && len(q.turns) > 0 {
+		frame := q.next()
+		q.written[frame.member] = struct{}{}
+		q.header, q.rest = frame.appendHeader(q.scratch[:0]), frame.message
+		filled += q.copyRest(buffer[filled:])
 	}
-	q.frames = slices.Delete(q.frames, 0, taken)
 	return filled, nil
+}
+
+func (q *queue) copyRest(buffer []byte) int {
+	ofHeader := copy(buffer, q.header)
+	ofMessage := copy(buffer[ofHeader:], q.rest)
+	q.header, q.rest = q.header[ofHeader:], q.rest[ofMessage:]
+	return ofHeader + ofMessage
 }
 
 // Close is called when the request has ended.

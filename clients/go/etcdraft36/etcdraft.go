@@ -25,6 +25,17 @@ func Start(config sidecar.Config, node Node) (*Client, error) {
 	return sidecar.Start(config, codec{}, adapter{node})
 }
 
+// Envelope is a message of one of many groups.
+type Envelope = sidecar.Envelope[raftpb.Message]
+
+// Groups is a node with replicas of many groups, usually a raft.RawNode for each.
+type Groups = sidecar.Groups[raftpb.Message]
+
+// StartGroups is Start for a node with many groups. Give client.SendGroups their messages.
+func StartGroups(config sidecar.Config, groups Groups) (*Client, error) {
+	return sidecar.StartGroups(config, codec{}, groups)
+}
+
 type adapter struct{ Node }
 
 func (a adapter) ReportSnapshot(peer uint64, received bool) {

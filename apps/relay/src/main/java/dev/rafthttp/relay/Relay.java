@@ -81,7 +81,10 @@ public final class Relay implements Service {
                 new SafetyWatch(options.experiment(), options.topology().local().isEmpty(), log);
         traffic = new Traffic(
                 metrics::of,
-                new Tap(watch.andThen(safety::saw)),
+                new Tap(routed -> {
+                    watch.accept(routed.message());
+                    safety.saw(routed);
+                }),
                 new RaftObserver(options.topology().local()));
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         proxies = new MemberProxies(

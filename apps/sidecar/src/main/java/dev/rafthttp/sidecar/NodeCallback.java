@@ -1,29 +1,33 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.messages.DroppedGroups;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Stands for the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
  * thread.
  */
-public final class NodeCallback implements RaftCallback {
-    private final BiFunction<Message, MemberId, CompletionStage<Void>> node;
+public final class NodeCallback implements GroupCallback {
+    private final Function<Envelope, CompletionStage<Void>> node;
     private final RemovedMembers removed;
     private final NodeEvents events;
+    private final DroppedGroups dropped;
     private final Tap tap;
     private final RaftObserver raft;
     private final MemberId member;
@@ -39,9 +43,10 @@ public final class NodeCallback implements RaftCallback {
      * @param unknownTypes whether the node gets messages of unknown types
      */
     public NodeCallback(
-            BiFunction<Message, MemberId, CompletionStage<Void>> node,
+            Function<Envelope, CompletionStage<Void>> node,
             RemovedMembers removed,
             NodeEvents events,
+            DroppedGroups dropped,
             Tap tap,
             RaftObserver raft,
             MemberId member,
@@ -51,6 +56,7 @@ public final class NodeCallback implements RaftCallback {
         this.node = node;
         this.removed = removed;
         this.events = events;
+        this.dropped = dropped;
         this.tap = tap;
         this.raft = raft;
         this.member = member;
@@ -58,15 +64,10 @@ public final class NodeCallback implements RaftCallback {
     }
 
     @Override
-    public CompletionStage<Void> process(Message message) {
-        return process(message, new MemberId(message.getFrom()));
-    }
-
-    @Override
-    public CompletionStage<Void> process(Message message, MemberId sender) {
-        tap.saw(message);
-        raft.saw(0, sender.value(), member.value(), message);
-        return node.apply(message, sender);
+    public CompletionStage<Void> process(Envelope envelope) {
+        tap.saw(Routed.receivedBy(member, envelope));
+        raft.saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        return node.apply(envelope);
     }
 
     @Override
@@ -95,6 +96,16 @@ public final class NodeCallback implements RaftCallback {
     @Override
     public void reportSnapshot(MemberId id, SnapshotStatus status) {
         events.snapshot(id, status);
+    }
+
+    @Override
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+        events.snapshot(snapshot, status);
+    }
+
+    @Override
+    public void reportDropped(MemberId peer, long group, DropReason reason) {
+        dropped.add(peer, group, reason);
     }
 
     @Override

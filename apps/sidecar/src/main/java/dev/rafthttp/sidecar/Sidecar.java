@@ -23,6 +23,7 @@ import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
+import dev.rafthttp.sidecar.messages.DroppedGroups;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.messages.NodeFaults;
 import dev.rafthttp.sidecar.messages.NodeInbox;
@@ -109,11 +110,12 @@ public final class Sidecar implements Service {
         events = new EventsApi(log);
         LongAdder errors = new LongAdder();
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
-        Optional<NodeFaults> nodeFaults = faults.map(NodeFaults::new);
+        Optional<NodeFaults> nodeFaults = faults.map(made -> new NodeFaults(made, options.member()));
         NodeCallback node = new NodeCallback(
                 nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put),
                 removed,
                 told,
+                new DroppedGroups(told, this::later),
                 tap,
                 raft,
                 options.member(),
@@ -153,7 +155,8 @@ public final class Sidecar implements Service {
                 snapshotStore,
                 options.snapshotMaxAge(),
                 new SpoolFolder(files),
-                new SourceFolder(options.snapshotSourceDir()));
+                new SourceFolder(options.snapshotSourceDir()),
+                options.limits().apiConnections());
         drain = new Drain(transport, inbox, link, snapshots);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
@@ -200,6 +203,10 @@ public final class Sidecar implements Service {
                         options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH)),
                 options.limits().apiConnections(),
                 errors::increment);
+    }
+
+    private void later(Runnable task, long delayMillis) {
+        api.schedule(task, delayMillis);
     }
 
     private static TransportConfig config(SidecarOptions options) {

@@ -1,6 +1,6 @@
 package dev.rafthttp.safety;
 
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -88,20 +88,30 @@ final class Links {
 
     private record Ends(long from, long to) {}
 
-    private final Map<Ends, Link> byEnds = new HashMap<>();
+    private final int max;
+
+    /** The one that has been silent longest is the first. */
+    private final Map<Ends, Link> byEnds = new LinkedHashMap<>(4, 0.75f, true);
 
     /** Most messages follow another one of the same direction. */
     private @Nullable Link latest;
 
-    /** The direction of a message, or null if there are too many. */
-    @Nullable Link of(Seen seen) {
+    Links(int max) {
+        this.max = max;
+    }
+
+    /** The direction of a message. Members come and go, so a new one may take the place of an old one. */
+    Link of(Seen seen) {
         Link known = latest;
         if (known != null && known.from() == seen.from() && known.to() == seen.to()) {
             return known;
         }
         Ends ends = new Ends(seen.from(), seen.to());
         Link link = byEnds.get(ends);
-        if (link == null && byEnds.size() < MAX) {
+        if (link == null) {
+            if (byEnds.size() == max) {
+                byEnds.remove(byEnds.keySet().iterator().next());
+            }
             link = new Link(seen.from(), seen.to());
             byEnds.put(ends, link);
         }

@@ -8,11 +8,10 @@ import org.jspecify.annotations.Nullable;
  * What leaders have shown of their logs. For each index the entry of the newest leader is kept, or the committed entry if
  * one is known. Guarded by the checker.
  *
- * <p>Memory grows with the log up to a limit: 16 bytes per entry. The entries are in segments of {@value #SEGMENT}, and an old
+ * <p>Memory grows with the log up to a limit: 16 bytes per entry. The entries are in segments, and an old
  * segment becomes the new one.
  */
 final class SharedLog {
-    private static final int SEGMENT = 4096;
 
     /** In the place of a term that is not known. */
     static final long UNKNOWN = -1;
@@ -40,20 +39,23 @@ final class SharedLog {
         }
     }
 
-    /** The entries of {@value #SEGMENT} indexes. */
+    /** The entries of consecutive indexes. */
     private static final class Segment {
         private long number;
 
         /** Null for an entry that is not known. */
-        private final @Nullable Origin[] origins = new @Nullable Origin[SEGMENT];
+        private final @Nullable Origin[] origins;
 
-        private final int[] checksums = new int[SEGMENT];
+        private final int[] checksums;
 
         /** When the message was seen that showed it. */
-        private final long[] timesMillis = new long[SEGMENT];
+        private final long[] timesMillis;
 
-        Segment(long number) {
+        Segment(long number, int size) {
             this.number = number;
+            origins = new @Nullable Origin[size];
+            checksums = new int[size];
+            timesMillis = new long[size];
         }
 
         void becomes(long newNumber) {
@@ -63,15 +65,17 @@ final class SharedLog {
     }
 
     private final Violations violations;
+    private final int segmentSize;
     private final @Nullable Segment[] ring;
 
     /** Nearly all entries are in the segment of the entry before. To find another one takes a division. */
     private @Nullable Segment latest;
 
     /** @param entries how many of the newest entries to keep at least */
-    SharedLog(Violations violations, int entries) {
+    SharedLog(Violations violations, int entries, int segmentSize) {
         this.violations = violations;
-        ring = new @Nullable Segment[(entries + SEGMENT - 1) / SEGMENT + 1];
+        this.segmentSize = segmentSize;
+        ring = new @Nullable Segment[(entries + segmentSize - 1) / segmentSize + 1];
     }
 
     /** A leader has shown an entry of its log. */
@@ -80,7 +84,7 @@ final class SharedLog {
         if (segment == null) {
             return;
         }
-        int at = (int) (entry.index() % SEGMENT);
+        int at = (int) (entry.index() % segmentSize);
         Origin known = segment.origins[at];
         if (known == null) {
             keep(segment, at, entry);
@@ -99,7 +103,7 @@ final class SharedLog {
 
     /** The segment of an index, or null if it is older than what is kept. */
     private @Nullable Segment segment(long index) {
-        long number = index / SEGMENT;
+        long number = index / segmentSize;
         Segment known = latest;
         if (known != null && known.number == number) {
             return known;
@@ -107,7 +111,7 @@ final class SharedLog {
         int slot = (int) (number % ring.length);
         Segment segment = ring[slot];
         if (segment == null) {
-            segment = new Segment(number);
+            segment = new Segment(number, segmentSize);
             ring[slot] = segment;
         } else if (segment.number < number) {
             segment.becomes(number);

@@ -1,5 +1,6 @@
 package dev.rafthttp.safety;
 
+import dev.rafthttp.Envelope;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -7,7 +8,7 @@ import java.util.Set;
 
 /**
  * The violations that were found. After a violation many messages repeat it: a second leader sends heartbeats for as long
- * as it lives. Each combination of property, term and member therefore counts once. Guarded by the checker.
+ * as it lives. Each combination of group, property, term and member therefore counts once. Guarded by the checker.
  */
 final class Violations {
     /** The first violations explain the later ones. */
@@ -16,12 +17,18 @@ final class Violations {
     /** Beyond this number, repetitions are counted again. */
     private static final int MAX_SUBJECTS = 10_000;
 
-    private record Subject(SafetyProperty property, long term, long member) {}
+    private record Subject(long group, SafetyProperty property, long term, long member) {}
 
     private final Set<Subject> subjects = new HashSet<>();
     private final List<SafetyViolation> kept = new ArrayList<>();
     private List<SafetyViolation> fresh = List.of();
     private long count;
+    private long group;
+
+    /** The violations that are added from now on are in this group. */
+    void enterGroup(long id) {
+        group = id;
+    }
 
     /**
      * Adds a violation.
@@ -35,7 +42,7 @@ final class Violations {
             String description,
             Observation first,
             Observation second) {
-        Subject subject = new Subject(property, term, member);
+        Subject subject = new Subject(group, property, term, member);
         if (subjects.contains(subject)) {
             return;
         }
@@ -43,7 +50,14 @@ final class Violations {
             subjects.add(subject);
         }
         count++;
-        SafetyViolation violation = new SafetyViolation(property, description, first, second);
+        SafetyViolation violation = new SafetyViolation(
+                property,
+                group,
+                group == Envelope.NO_GROUP
+                        ? description
+                        : "in group " + Long.toUnsignedString(group) + ", " + description,
+                first,
+                second);
         if (kept.size() < MAX_KEPT) {
             kept.add(violation);
         }

@@ -211,10 +211,23 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public void send(Envelope envelope) {
+        if (enqueue(envelope)) {
+            flush(envelope);
+        }
+    }
+
+    boolean enqueue(Envelope envelope) {
         PeerConnections to = peers.find(envelope.peer().value());
         if (to == null) {
             droppedForUnknown(envelope);
-        } else if (to.peer().enqueue(envelope)) {
+            return false;
+        }
+        return to.peer().enqueue(envelope);
+    }
+
+    void flush(Envelope envelope) {
+        PeerConnections to = peers.find(envelope.peer().value());
+        if (to != null) {
             to.peer().flush(envelope);
         }
     }

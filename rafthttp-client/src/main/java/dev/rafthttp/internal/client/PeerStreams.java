@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -23,6 +24,16 @@ final class PeerStreams implements StreamControl {
     @Override
     public boolean offer(Message message) {
         return peers.offer(message);
+    }
+
+    @Override
+    public boolean enqueue(Envelope envelope) {
+        return peers.enqueue(envelope);
+    }
+
+    @Override
+    public void flush(Envelope envelope) {
+        peers.flush(envelope);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.rafthttp.spi.relay;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Direction;
@@ -25,6 +26,16 @@ public interface StreamControl {
      *     closes
      */
     boolean offer(Message message);
+
+    /**
+     * Queues a message, which may wait until {@link #flush}. So many messages can share a write.
+     *
+     * @return as {@link #offer}
+     */
+    boolean enqueue(Envelope envelope);
+
+    /** Lets a thread write what is queued in the lane of this message. Costs little if that has been written. */
+    void flush(Envelope envelope);
 
     /**
      * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, the message waits for room

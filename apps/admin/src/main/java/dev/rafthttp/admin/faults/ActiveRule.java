@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,7 +51,7 @@ final class ActiveRule {
         return rule;
     }
 
-    private OneDirection of(Message message) {
+    private OneDirection of(Routed message) {
         return directions.computeIfAbsent(
                 Direction.of(message), key -> new OneDirection(SeededRandom.state(seed, number, key.from(), key.to())));
     }
@@ -61,7 +61,7 @@ final class ActiveRule {
      *
      * @return the number of the message in its direction, for {@link #delayNanos}; empty if it gets no fault from this rule
      */
-    OptionalLong hit(Message message, String type, Lane lane) {
+    OptionalLong hit(Routed message, String type, Lane lane) {
         if (!rule.isFor(message, type, lane)) {
             return OptionalLong.empty();
         }
@@ -76,14 +76,14 @@ final class ActiveRule {
     }
 
     /** How long to delay the n-th message of its direction. */
-    long delayNanos(Message message, long n) {
+    long delayNanos(Routed message, long n) {
         return rule.delay().toNanos()
                 + (long) (rule.jitter().toNanos() * SeededRandom.number(of(message).state, n, JITTER));
     }
 
     /** How long a message has to wait so that its direction has no more bytes per second than allowed. */
-    long throttleNanos(Message message) {
-        double seconds = (double) message.getSerializedSize() / rule.bytesPerSecond();
+    long throttleNanos(Routed message) {
+        double seconds = (double) message.message().getSerializedSize() / rule.bytesPerSecond();
         return of(message).reserve(System.nanoTime(), (long) (seconds * TimeUnit.SECONDS.toNanos(1)));
     }
 

@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 
 /** From one member to another. */
 record Direction(long from, long to) {
-    static Direction of(Message message) {
-        return new Direction(message.getFrom(), message.getTo());
+    static Direction of(Routed message) {
+        return new Direction(message.from(), message.to());
     }
 }

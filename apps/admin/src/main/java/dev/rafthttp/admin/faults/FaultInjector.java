@@ -5,6 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +30,8 @@ public final class FaultInjector implements AutoCloseable {
 
     private final DelayedMessages delayed = new DelayedMessages();
 
-    /** Messages that wait until another one of their direction has been sent. */
-    private final Map<Direction, Waiting> waiting = new ConcurrentHashMap<>();
+    /** Messages that wait until another one of their direction and group has been sent. */
+    private final Map<Sequence, Waiting> waiting = new ConcurrentHashMap<>();
 
     private volatile Active active = Active.NONE;
 
@@ -46,12 +47,18 @@ public final class FaultInjector implements AutoCloseable {
         }
     }
 
+    private record Sequence(Direction direction, long group) {
+        static Sequence of(Routed routed) {
+            return new Sequence(Direction.of(routed), routed.group());
+        }
+    }
+
     private static final class Waiting {
-        private final Message message;
+        private final Routed routed;
         private final MessagePath path;
 
-        Waiting(Message message, MessagePath path) {
-            this.message = message;
+        Waiting(Routed routed, MessagePath path) {
+            this.routed = routed;
             this.path = path;
         }
     }
@@ -91,8 +98,8 @@ public final class FaultInjector implements AutoCloseable {
      *
      * @return is completed when the next message of the same stream may come
      */
-    public CompletionStage<Void> pass(Message message, MessagePath path) {
-        return fault(message, Lane.of(message.getType()), path).orElseGet(() -> send(message, path));
+    public CompletionStage<Void> pass(Routed routed, MessagePath path) {
+        return fault(routed, routed.lane(), path).orElseGet(() -> send(routed, path));
     }
 
     /**
@@ -101,16 +108,16 @@ public final class FaultInjector implements AutoCloseable {
      * @param lane the lane on which the message came
      * @return empty if no rule hits it. The caller then sends it on
      */
-    public Optional<CompletionStage<Void>> fault(Message message, Lane lane, MessagePath path) {
+    public Optional<CompletionStage<Void>> fault(Routed routed, Lane lane, MessagePath path) {
         List<ActiveRule> rules = active.rules();
         if (rules.isEmpty()) {
             return Optional.empty();
         }
-        String type = MessageText.type(message);
+        String type = MessageText.type(routed.message());
         for (ActiveRule rule : rules) {
-            OptionalLong hit = rule.hit(message, type, lane);
+            OptionalLong hit = rule.hit(routed, type, lane);
             if (hit.isPresent()) {
-                return Optional.of(apply(rule, hit.getAsLong(), message, path));
+                return Optional.of(apply(rule, hit.getAsLong(), routed, path));
             }
         }
         return Optional.empty();
@@ -126,7 +133,7 @@ public final class FaultInjector implements AutoCloseable {
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)
-                    && rule.hit(snapshot, type, Lane.PIPELINE).isPresent()) {
+                    && rule.hit(Routed.of(snapshot), type, Lane.PIPELINE).isPresent()) {
                 path.dropped(snapshot, LOST);
                 return true;
             }
@@ -134,79 +141,79 @@ public final class FaultInjector implements AutoCloseable {
         return false;
     }
 
-    private CompletionStage<Void> apply(ActiveRule rule, long n, Message message, MessagePath path) {
+    private CompletionStage<Void> apply(ActiveRule rule, long n, Routed routed, MessagePath path) {
         switch (rule.rule().action()) {
-            case DROP -> path.dropped(message, LOST);
+            case DROP -> path.dropped(routed.message(), LOST);
             case CUT -> {
-                path.dropped(message, LOST);
-                path.cut(message);
+                path.dropped(routed.message(), LOST);
+                path.cut(routed.message());
             }
             case DUPLICATE -> {
-                var ignored = send(message, path);
-                return send(message, path);
+                var ignored = send(routed, path);
+                return send(routed, path);
             }
             case DELAY -> {
-                if (!delayed.keep(message, rule.delayNanos(message, n), () -> send(message, path))) {
-                    overflow(rule, message, path);
+                if (!delayed.keep(routed.message(), rule.delayNanos(routed, n), () -> send(routed, path))) {
+                    overflow(rule, routed, path);
                 }
             }
             case REORDER -> {
-                return reorder(rule, n, message, path);
+                return reorder(rule, n, routed, path);
             }
             case THROTTLE -> {
-                return throttle(rule, message, path);
+                return throttle(rule, routed, path);
             }
         }
         return RaftCallback.TAKEN;
     }
 
-    private void overflow(ActiveRule rule, Message message, MessagePath path) {
+    private void overflow(ActiveRule rule, Routed routed, MessagePath path) {
         rule.overflowed();
-        path.dropped(message, FULL);
+        path.dropped(routed.message(), FULL);
     }
 
-    private CompletionStage<Void> reorder(ActiveRule rule, long n, Message message, MessagePath path) {
-        Direction direction = Direction.of(message);
-        Waiting one = new Waiting(message, path);
-        if (waiting.putIfAbsent(direction, one) != null) {
+    private CompletionStage<Void> reorder(ActiveRule rule, long n, Routed routed, MessagePath path) {
+        Sequence sequence = Sequence.of(routed);
+        Waiting one = new Waiting(routed, path);
+        if (waiting.putIfAbsent(sequence, one) != null) {
             // It is the next one, for which the other waits.
-            return send(message, path);
+            return send(routed, path);
         }
         boolean isKept = delayed.keep(
-                message,
-                rule.delayNanos(message, n),
-                () -> waiting.remove(direction, one) ? path.send(message) : RaftCallback.TAKEN);
-        if (!isKept && waiting.remove(direction, one)) {
-            overflow(rule, message, path);
+                routed.message(),
+                rule.delayNanos(routed, n),
+                () -> waiting.remove(sequence, one) ? path.send(routed.message()) : RaftCallback.TAKEN);
+        if (!isKept && waiting.remove(sequence, one)) {
+            overflow(rule, routed, path);
         }
         return RaftCallback.TAKEN;
     }
 
-    private CompletionStage<Void> throttle(ActiveRule rule, Message message, MessagePath path) {
+    private CompletionStage<Void> throttle(ActiveRule rule, Routed routed, MessagePath path) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
-        boolean isKept = delayed.keep(message, rule.throttleNanos(message), () -> {
+        boolean isKept = delayed.keep(routed.message(), rule.throttleNanos(routed), () -> {
             // Also after a failure, or the stream would be backpressured for ever.
             var ignored = sent.complete(null);
-            return send(message, path);
+            return send(routed, path);
         });
         if (!isKept) {
-            overflow(rule, message, path);
+            overflow(rule, routed, path);
             return RaftCallback.TAKEN;
         }
         return sent;
     }
 
-    private CompletionStage<Void> send(Message message, MessagePath path) {
-        CompletionStage<Void> sent = path.send(message);
-        passed(message);
+    private CompletionStage<Void> send(Routed routed, MessagePath path) {
+        CompletionStage<Void> sent = path.send(routed.message());
+        passed(routed);
         return sent;
     }
 
     /** A message without a fault has been sent. Sends the one that had to wait for it. */
-    public void passed(Message message) {
-        Waiting overtaken = waiting.remove(Direction.of(message));
+    public void passed(Routed routed) {
+        Waiting overtaken = waiting.remove(Sequence.of(routed));
         if (overtaken != null) {
-            var ignored = overtaken.path.send(overtaken.message);
+            var ignored = overtaken.path.send(overtaken.routed.message());
         }
     }
 

@@ -7,6 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.config.ValidationException;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,17 @@ record FaultPlan(long seed, List<FaultRule> rules) {
     private static final long DEFAULT_BYTES_PER_SECOND = 100_000;
 
     private static final Set<String> FIELDS = Set.of(
-            "from", "to", "types", "lane", "probability", "action", "delay", "jitter", "bytesPerSecond", "limit");
+            "from",
+            "to",
+            "group",
+            "types",
+            "lane",
+            "probability",
+            "action",
+            "delay",
+            "jitter",
+            "bytesPerSecond",
+            "limit");
 
     /**
      * Reads a plan.
@@ -132,6 +143,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
             rules.add(new FaultRule(
                     member("from"),
                     member("to"),
+                    value("group").flatMap(this::group),
                     types(),
                     choice("lane", Lane.values(), Lane::label),
                     probability(),
@@ -159,6 +171,15 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                 return Optional.of(MemberId.parse(text));
             } catch (IllegalArgumentException e) {
                 errors.add(name, text, "1 to 16 hexadecimal digits, as in 8e9e05c52164694d");
+                return Optional.empty();
+            }
+        }
+
+        private Optional<Long> group(String text) {
+            try {
+                return Optional.of(Routed.parseGroup(text));
+            } catch (IllegalArgumentException e) {
+                errors.add(prefix + "group", text, "a decimal number below 2^64");
                 return Optional.empty();
             }
         }

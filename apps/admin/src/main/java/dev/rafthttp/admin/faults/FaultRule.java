@@ -2,7 +2,7 @@ package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -12,6 +12,7 @@ import java.util.Set;
  *
  * @param from the sender; empty for any
  * @param to the receiver; empty for any
+ * @param group the group, or 0 for the messages of none; empty for all
  * @param types the types of the messages by name; empty for all
  * @param lane the lane on which the messages come; empty for any
  * @param probability of each of these messages, from 0 to 1
@@ -23,6 +24,7 @@ import java.util.Set;
 record FaultRule(
         Optional<MemberId> from,
         Optional<MemberId> to,
+        Optional<Long> group,
         Set<String> types,
         Optional<Lane> lane,
         double probability,
@@ -32,9 +34,10 @@ record FaultRule(
         long bytesPerSecond,
         long limit) {
 
-    boolean isFor(Message message, String type, Lane arrived) {
-        return (from.isEmpty() || from.get().value() == message.getFrom())
-                && (to.isEmpty() || to.get().value() == message.getTo())
+    boolean isFor(Routed message, String type, Lane arrived) {
+        return (from.isEmpty() || from.get().value() == message.from())
+                && (to.isEmpty() || to.get().value() == message.to())
+                && (group.isEmpty() || group.get() == message.group())
                 && (types.isEmpty() || types.contains(type))
                 && (lane.isEmpty() || lane.get() == arrived);
     }

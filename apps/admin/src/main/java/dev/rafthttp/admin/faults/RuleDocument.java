@@ -16,6 +16,7 @@ import java.util.Set;
 record RuleDocument(
         Optional<MemberId> from,
         Optional<MemberId> to,
+        Optional<String> group,
         Optional<Set<String>> types,
         Optional<Lane> lane,
         double probability,
@@ -33,6 +34,7 @@ record RuleDocument(
         return new RuleDocument(
                 rule.from(),
                 rule.to(),
+                rule.group().map(Long::toUnsignedString),
                 Optional.of(rule.types()).filter(types -> !types.isEmpty()),
                 rule.lane(),
                 rule.probability(),

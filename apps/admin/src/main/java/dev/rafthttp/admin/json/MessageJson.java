@@ -5,6 +5,10 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.NodeFrames;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -45,6 +49,58 @@ public final class MessageJson {
         return json.toString();
     }
 
+    /** Writes a received message as the node gets it: in a group, with {@code group} and the sending {@code member} first. */
+    public static String print(Envelope envelope) {
+        String message = print(envelope.message());
+        if (envelope.group() == Envelope.NO_GROUP) {
+            return message;
+        }
+        return "{\"group\":\"" + Long.toUnsignedString(envelope.group()) + "\",\"member\":\""
+                + Long.toUnsignedString(envelope.peer().value()) + (message.equals("{}") ? "\"" : "\",")
+                + message.substring(1);
+    }
+
+    /** Writes the fields of a line of the tap or of a trace: in a group {@code group}, {@code from} and {@code to}; then {@code message}. */
+    public static String fields(Routed routed) {
+        String route = routed.isInGroup()
+                ? "\"group\":\"" + Long.toUnsignedString(routed.group()) + "\",\"from\":\""
+                        + Long.toHexString(routed.from()) + "\",\"to\":\"" + Long.toHexString(routed.to()) + "\","
+                : "";
+        return route + "\"message\":" + print(routed.message());
+    }
+
+    /**
+     * Reads a message that a node sends, which may have {@code group} and {@code member} among its fields.
+     *
+     * @param sender this member
+     * @throws IllegalArgumentException as {@link #parse(ByteBuffer)}
+     */
+    public static Routed parseSent(ByteBuffer utf8, MemberId sender) {
+        JsonObject json = object(utf8);
+        long group = takeNumber(json, "group");
+        long member = takeNumber(json, "member");
+        Message message = parse(json);
+        return group == Envelope.NO_GROUP && member == 0
+                ? Routed.of(message)
+                : Routed.sentBy(sender, NodeFrames.envelope(group, member, message));
+    }
+
+    /** Removes a field, and returns its value; 0 if there is none. */
+    private static long takeNumber(JsonObject json, String name) {
+        JsonElement value = json.remove(name);
+        if (value == null || value.isJsonNull()) {
+            return 0;
+        }
+        try {
+            return Long.parseUnsignedLong(value.isJsonPrimitive() ? value.getAsString() : value.toString());
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(
+                    "not a message of a group: \"" + name + "\" is " + LogText.quoted(value.toString())
+                            + ": expected a decimal number below 2^64",
+                    e);
+        }
+    }
+
     /**
      * Reads a message.
      *
@@ -53,11 +109,18 @@ public final class MessageJson {
      *     or the field
      */
     public static Message parse(ByteBuffer utf8) {
+        return parse(object(utf8));
+    }
+
+    private static JsonObject object(ByteBuffer utf8) {
         JsonElement element = StrictJson.parse(utf8);
         if (!element.isJsonObject()) {
             throw new IllegalArgumentException("not a JSON object");
         }
-        JsonObject json = element.getAsJsonObject();
+        return element.getAsJsonObject();
+    }
+
+    private static Message parse(JsonObject json) {
         UnnamedFields unnamed = UnnamedFields.take(json, Message.getDescriptor());
         Message.Builder message = Message.newBuilder();
         try {

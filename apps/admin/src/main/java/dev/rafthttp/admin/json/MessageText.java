@@ -14,16 +14,26 @@ public final class MessageText {
      * @param bytes the size of the message on the wire
      */
     public static String line(Message message, long bytes) {
-        return "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"
+        return line(Routed.of(message), bytes);
+    }
+
+    /** The same line, with members as from and to. In a group it goes on with the group and the replicas, which are decimal. */
+    public static String line(Routed routed, long bytes) {
+        Message message = routed.message();
+        String line = "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"
                 .formatted(
-                        id(message.getFrom()),
-                        id(message.getTo()),
+                        id(routed.from()),
+                        id(routed.to()),
                         type(message),
                         Long.toUnsignedString(message.getTerm()),
                         Long.toUnsignedString(message.getIndex()),
                         message.getEntriesCount(),
                         bytes,
                         Long.toUnsignedString(message.getCommit()));
+        return routed.isInGroup()
+                ? line + "  group " + Long.toUnsignedString(routed.group()) + "  replicas "
+                        + Long.toUnsignedString(message.getFrom()) + " → " + Long.toUnsignedString(message.getTo())
+                : line;
     }
 
     /** The name of a message's type, or the number of an unknown type, which proto2 keeps among the unknown fields. */

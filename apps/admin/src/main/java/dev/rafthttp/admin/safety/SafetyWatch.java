@@ -4,8 +4,8 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.admin.metrics.Collectors;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
@@ -66,9 +66,13 @@ public final class SafetyWatch {
     }
 
     /** Checks a message that passes. Does not block. */
-    public void saw(Message message) {
+    public void saw(Routed routed) {
         if (checker.isPresent()) {
-            checker.get().saw(message, startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+            checker.get()
+                    .saw(
+                            routed.group(),
+                            routed.message(),
+                            startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         }
     }
 

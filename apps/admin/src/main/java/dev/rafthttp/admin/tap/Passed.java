@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.tap;
 
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -13,28 +14,28 @@ final class Passed {
     private static final int MAX_SHARED_BYTES = 256;
 
     private final Instant time = Instant.now();
-    private final Message message;
+    private final Routed routed;
     private @Nullable String text;
     private @Nullable String json;
 
-    Passed(Message message) {
-        this.message = message;
+    Passed(Routed routed) {
+        this.routed = routed;
     }
 
     Message message() {
-        return message;
+        return routed.message();
     }
 
     String line(TapLine form) {
-        if (message.getSerializedSize() > MAX_SHARED_BYTES) {
-            return form.of(time, message);
+        if (message().getSerializedSize() > MAX_SHARED_BYTES) {
+            return form.of(time, routed);
         }
         // A String is safe to share without a lock.
         String known = form == TapLine.JSON ? json : text;
         if (known != null) {
             return known;
         }
-        String made = form.of(time, message);
+        String made = form.of(time, routed);
         if (form == TapLine.JSON) {
             json = made;
         } else {

@@ -4,6 +4,7 @@ import dev.rafthttp.admin.http.Accepted;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +24,7 @@ import org.eclipse.jetty.util.thread.SerializedExecutor;
  * {@code GET /v1/tap}: shows passing messages to any number of readers. {@link TapFilter} selects the messages. The
  * lines are text, or JSON if the request accepts JSON.
  *
- * <p>Without a reader, a message costs one read of a field. With a reader, the message is put into a bounded queue, and
+ * <p>Without a reader, a message costs next to nothing. With a reader, the message is put into a bounded queue, and
  * the server's threads format it. A slow reader misses messages, and is told how many.
  */
 public final class Tap {
@@ -36,7 +37,7 @@ public final class Tap {
     private static final String TEXT = "text/plain";
     private static final String UTF_8 = ";charset=utf-8";
 
-    private final Consumer<Message> watch;
+    private final Consumer<Routed> watch;
     private final SerializedExecutor oneByOne = new SerializedExecutor();
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
     private volatile boolean isTapped;
@@ -47,12 +48,17 @@ public final class Tap {
     }
 
     /** @param watch sees every message, before the readers. Must not block */
-    public Tap(Consumer<Message> watch) {
+    public Tap(Consumer<Routed> watch) {
         this.watch = watch;
     }
 
-    /** Shows a message to the readers. Any thread. Does not block. */
+    /** Shows a message of no group to the readers. */
     public void saw(Message message) {
+        saw(Routed.of(message));
+    }
+
+    /** Shows a message to the readers. Any thread. Does not block. */
+    public void saw(Routed message) {
         watch.accept(message);
         if (isTapped) {
             Passed passed = null;

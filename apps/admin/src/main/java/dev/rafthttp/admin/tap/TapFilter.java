@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PathId;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -15,11 +15,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param from only messages from this member; empty for all
  * @param to only messages to this member; empty for all
+ * @param group only messages of this group, or with 0 of none; empty for all
  * @param type only messages of this type; null for all
  */
 record TapFilter(
-        OptionalLong from, OptionalLong to, @Nullable MessageType type) {
-    private static final Set<String> NAMES = Set.of("from", "to", "type");
+        OptionalLong from,
+        OptionalLong to,
+        OptionalLong group,
+        @Nullable MessageType type) {
+    private static final Set<String> NAMES = Set.of("from", "to", "group", "type");
 
     /**
      * Reads a query.
@@ -31,15 +35,23 @@ record TapFilter(
         unknown.removeAll(NAMES);
         if (!unknown.isEmpty()) {
             throw new IllegalArgumentException(
-                    "query parameter " + String.join(", ", unknown) + ": expected from, to or type");
+                    "query parameter " + String.join(", ", unknown) + ": expected from, to, group or type");
         }
-        return new TapFilter(id(query.getValue("from")), id(query.getValue("to")), type(query.getValue("type")));
+        return new TapFilter(
+                id(query.getValue("from")),
+                id(query.getValue("to")),
+                group(query.getValue("group")),
+                type(query.getValue("type")));
     }
 
     private static OptionalLong id(@Nullable String hex) {
         return hex == null
                 ? OptionalLong.empty()
                 : OptionalLong.of(PathId.parse(hex).value());
+    }
+
+    private static OptionalLong group(@Nullable String decimal) {
+        return decimal == null ? OptionalLong.empty() : OptionalLong.of(Routed.parseGroup(decimal));
     }
 
     private static @Nullable MessageType type(@Nullable String name) {
@@ -54,9 +66,10 @@ record TapFilter(
         }
     }
 
-    boolean shows(Message message) {
-        return (from.isEmpty() || from.getAsLong() == message.getFrom())
-                && (to.isEmpty() || to.getAsLong() == message.getTo())
-                && (type == null || type.name().equals(MessageText.type(message)));
+    boolean shows(Routed routed) {
+        return (from.isEmpty() || from.getAsLong() == routed.from())
+                && (to.isEmpty() || to.getAsLong() == routed.to())
+                && (group.isEmpty() || group.getAsLong() == routed.group())
+                && (type == null || type.name().equals(MessageText.type(routed.message())));
     }
 }

@@ -3,7 +3,7 @@ package dev.rafthttp.admin.tap;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import java.time.Instant;
 
 /** The format of the tap's lines. */
@@ -11,8 +11,8 @@ enum TapLine {
     /** Text in columns. */
     TEXT {
         @Override
-        String of(Instant time, Message message) {
-            return time + "  " + MessageText.line(message, message.getSerializedSize());
+        String of(Instant time, Routed routed) {
+            return time + "  " + MessageText.line(routed, routed.message().getSerializedSize());
         }
 
         @Override
@@ -23,9 +23,9 @@ enum TapLine {
     /** A JSON object with the whole message. */
     JSON {
         @Override
-        String of(Instant time, Message message) {
-            return "{\"time\":\"" + time + "\",\"bytes\":" + message.getSerializedSize() + ",\"message\":"
-                    + MessageJson.print(message) + "}";
+        String of(Instant time, Routed routed) {
+            return "{\"time\":\"" + time + "\",\"bytes\":" + routed.message().getSerializedSize() + ","
+                    + MessageJson.fields(routed) + "}";
         }
 
         @Override
@@ -36,7 +36,7 @@ enum TapLine {
         }
     };
 
-    abstract String of(Instant time, Message message);
+    abstract String of(Instant time, Routed routed);
 
     abstract String missed(long messages);
 }

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ final class TapQueue implements PagedResponse.Pages {
     }
 
     /** Whether the reader is shown a message. If it has no capacity for one that it asked for, that is counted. */
-    boolean wants(Message message) {
+    boolean wants(Routed message) {
         if (!filter.shows(message)) {
             return false;
         }

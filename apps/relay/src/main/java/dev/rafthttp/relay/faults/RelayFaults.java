@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.Direction;
@@ -46,12 +47,13 @@ public final class RelayFaults implements PostFaults {
 
     /** Sends a message that came on a stream, with a fault or without. */
     public CompletionStage<Void> pass(Message message, MemberId sender) {
-        return faults.pass(message, new FromSender(sender));
+        return faults.pass(Routed.of(message), new FromSender(sender));
     }
 
     @Override
     public boolean takes(Message message, MemberId sender) {
-        return faults.fault(message, Lane.PIPELINE, new FromSender(sender)).isPresent();
+        return faults.fault(Routed.of(message), Lane.PIPELINE, new FromSender(sender))
+                .isPresent();
     }
 
     @Override

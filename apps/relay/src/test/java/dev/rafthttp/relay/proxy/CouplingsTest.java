@@ -2,6 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
@@ -51,6 +52,16 @@ class CouplingsTest {
 
         Streams(MemberId proxied) {
             this.proxied = proxied;
+        }
+
+        @Override
+        public boolean enqueue(Envelope envelope) {
+            throw new AssertionError("a relay has no groups");
+        }
+
+        @Override
+        public void flush(Envelope envelope) {
+            throw new AssertionError("a relay has no groups");
         }
 
         @Override

@@ -1,18 +1,17 @@
 package dev.rafthttp.sidecar.messages;
 
-import com.google.protobuf.CodedOutputStream;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.internal.FollowedCa;
 import dev.rafthttp.sidecarclient.internal.LocalConnector;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -258,7 +257,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
             split();
             return;
         }
-        Message message = frames.messages.element();
+        Envelope envelope = frames.messages.element();
         frames.removePosted();
         body = null;
         cuts = 0;
@@ -267,9 +266,9 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         if (suppressed >= 0) {
             LOG.warn(
                     "dropped {} of {} bytes from member {}, because the node at {} {} it alone; {} more since the last such line",
-                    message.getType(),
-                    message.getSerializedSize(),
-                    Long.toHexString(message.getFrom()),
+                    LogText.typeIn(envelope.group(), envelope.message().getType()),
+                    envelope.message().getSerializedSize(),
+                    envelope.peer(),
                     url,
                     how,
                     suppressed);
@@ -315,7 +314,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
 
     /** The messages of the next posts. */
     private static final class Frames implements NodeInbox.Batch {
-        private final Deque<Message> messages = new ArrayDeque<>();
+        private final Deque<Envelope> messages = new ArrayDeque<>();
 
         /** The largest body of more than one message. */
         private int limit = MAX_POST_BYTES;
@@ -329,8 +328,8 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         }
 
         @Override
-        public void add(Message message) {
-            messages.add(message);
+        public void add(Envelope envelope) {
+            messages.add(envelope);
         }
 
         boolean isEmpty() {
@@ -345,26 +344,17 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
 
         /** The first message, and as many more as fit within the limit. */
         byte[] encodeNext() {
-            List<Message> some = new ArrayList<>();
+            List<Envelope> some = new ArrayList<>();
             long bytes = 0;
-            for (Message message : messages) {
-                long more = bytes + Long.BYTES + message.getSerializedSize();
+            for (Envelope message : messages) {
+                long more = bytes + NodeFrames.size(message);
                 if (more > limit && !some.isEmpty()) {
                     break;
                 }
                 some.add(message);
                 bytes = more;
             }
-            byte[] body = new byte[Math.toIntExact(bytes)];
-            CodedOutputStream out = CodedOutputStream.newInstance(body);
-            try {
-                for (Message message : some) {
-                    out.writeFixed64NoTag(Long.reverseBytes(message.getSerializedSize()));
-                    message.writeTo(out);
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException("writing to memory failed", e);
-            }
+            byte[] body = NodeFrames.toBytes(some);
             posted = some.size();
             return body;
         }

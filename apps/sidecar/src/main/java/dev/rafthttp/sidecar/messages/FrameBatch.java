@@ -1,19 +1,18 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.codec.NodeFrames;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Messages as frames of the message stream: u64 length, Message. */
+/** Messages as {@link NodeFrames}. */
 public final class FrameBatch implements MessageBatch {
     public static final String CONTENT_TYPE = "application/octet-stream";
 
     /** Fits into one array of the buffer, and therefore into one write. */
     private static final int CAPACITY = 60 << 10;
 
-    private final MessageEncoder encoder = new MessageEncoder();
     private final FrameBuffer buffer = new FrameBuffer();
 
     @Override
@@ -22,8 +21,8 @@ public final class FrameBatch implements MessageBatch {
     }
 
     @Override
-    public void add(Message message) {
-        encoder.encode(message, buffer);
+    public void add(Envelope envelope) {
+        NodeFrames.encode(envelope, buffer);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,8 +20,8 @@ final class JsonBatch implements MessageBatch {
     }
 
     @Override
-    public void add(Message message) {
-        lines.writeBytes((MessageJson.print(message) + "\n").getBytes(StandardCharsets.UTF_8));
+    public void add(Envelope envelope) {
+        lines.writeBytes((MessageJson.print(envelope) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     @Override

@@ -1,12 +1,19 @@
 package dev.rafthttp.sidecar.messages;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.internal.util.LogText;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,12 +36,17 @@ public final class NodeEvents {
     private final EventLog.Buffer others;
     private final EventLog.Buffer outages;
     private final EventLog.Buffer progress;
+    private final EventLog.Buffer drops;
+    private final AtomicLong dropEvents = new AtomicLong();
 
     private record Peer(MemberId peer) {}
 
     private record Delay(MemberId peer, double score, long delayNanos, long usualNanos, int lostStreams) {}
 
-    private record SnapshotEnd(MemberId peer, String status) {}
+    /** @param replica in a group, the {@code to} of the MsgSnap */
+    private record SnapshotEnd(MemberId peer, String status, Optional<String> group, Optional<String> replica) {}
+
+    private record Drops(MemberId peer, DropReason reason, List<String> groups) {}
 
     private record Removal(MemberId member, MemberId toldBy, String reason) {}
 
@@ -51,6 +63,7 @@ public final class NodeEvents {
         others = log.keepingAll();
         outages = log.keepingNewest();
         progress = log.keepingNewest();
+        drops = log.keepingNewest();
     }
 
     /** A peer cannot be reached. Called once per outage, and again while messages are lost, at most once per second. */
@@ -60,10 +73,37 @@ public final class NodeEvents {
         outages.add("unreachable", peer.toString(), new Peer(peer));
     }
 
-    /** The sending of a snapshot to a peer has ended. */
+    /** The sending of a snapshot of no group has ended. */
     public void snapshot(MemberId peer, SnapshotStatus status) {
-        LOG.info("snapshot to peer {}: {}", names.shown(peer), status);
-        snapshots.add("snapshot-status", new SnapshotEnd(peer, status.name().toLowerCase(Locale.ROOT)));
+        snapshot(peer, Envelope.NO_GROUP, peer.value(), status);
+    }
+
+    /** The sending of a snapshot has ended. */
+    public void snapshot(Envelope snapshot, SnapshotStatus status) {
+        snapshot(snapshot.peer(), snapshot.group(), snapshot.message().getTo(), status);
+    }
+
+    private void snapshot(MemberId peer, long group, long replica, SnapshotStatus status) {
+        LOG.info("snapshot{} to peer {}: {}", LogText.ofGroup(group), names.shown(peer), status);
+        Optional<String> inGroup = Documents.group(group);
+        snapshots.add(
+                "snapshot-status",
+                new SnapshotEnd(
+                        peer,
+                        status.name().toLowerCase(Locale.ROOT),
+                        inGroup,
+                        inGroup.map(any -> Long.toUnsignedString(replica))));
+    }
+
+    /** Messages of some groups to a peer were dropped. Raft finds a gap without this event too, so it never counts as missed. */
+    void groupsDropped(MemberId peer, DropReason reason, List<Long> groups) {
+        drops.add(
+                "groups-dropped",
+                Long.toString(dropEvents.incrementAndGet()),
+                new Drops(
+                        peer,
+                        reason,
+                        groups.stream().map(Long::toUnsignedString).toList()));
     }
 
     /** A peer became reachable, or is no longer reachable. */
@@ -101,8 +141,8 @@ public final class NodeEvents {
     }
 
     /** A snapshot is arriving from a peer. */
-    public void snapshotReceiving(MemberId peer, JsonObject data) {
-        progress.add("snapshot-receiving", peer.toString(), data);
+    public void snapshotReceiving(MemberId peer, long group, JsonObject data) {
+        progress.add("snapshot-receiving", peer + LogText.ofGroup(group), data);
     }
 
     /** Messages of the node were dropped, all for the same reason. */

@@ -1,37 +1,43 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Faults between a node and its peers, in both directions. Any thread. */
 public final class NodeFaults {
     private final FaultInjector faults;
+    private final MemberId member;
 
     /** Set before the first message can come. */
     private volatile @Nullable StreamControl control;
 
-    public NodeFaults(FaultInjector faults) {
+    /** @param member the node's own ID */
+    public NodeFaults(FaultInjector faults, MemberId member) {
         this.faults = faults;
+        this.member = member;
     }
 
-    /** Puts faults before the node, for the messages of its peers. Each comes with the peer that sent it. */
-    public BiFunction<Message, MemberId, CompletionStage<Void>> before(
-            BiFunction<Message, MemberId, CompletionStage<Void>> node) {
-        return (message, sender) ->
-                faults.pass(message, new NodePath(Direction.INBOUND, passed -> node.apply(passed, sender)));
+    /** Puts faults before the node, for the messages of its peers. */
+    public Function<Envelope, CompletionStage<Void>> before(Function<Envelope, CompletionStage<Void>> node) {
+        return envelope -> {
+            Routed routed = Routed.receivedBy(member, envelope);
+            return faults.pass(routed, new NodePath(Direction.INBOUND, routed, () -> node.apply(envelope)));
+        };
     }
 
     /** Puts faults before the streams to peers, for the messages of the node. */
@@ -45,27 +51,29 @@ public final class NodeFaults {
         return "node with " + faults;
     }
 
-    /** From the node to its peers, or from the peers to the node. */
+    /** The way of one message from the node to a peer, or from a peer to the node. */
     private final class NodePath implements MessagePath {
         private final Direction direction;
-        private final Function<Message, CompletionStage<Void>> next;
+        private final Routed routed;
+        private final Supplier<CompletionStage<Void>> onward;
 
-        NodePath(Direction direction, Function<Message, CompletionStage<Void>> next) {
+        NodePath(Direction direction, Routed routed, Supplier<CompletionStage<Void>> onward) {
             this.direction = direction;
-            this.next = next;
+            this.routed = routed;
+            this.onward = onward;
         }
 
         @Override
         public CompletionStage<Void> send(Message message) {
-            return next.apply(message);
+            return onward.get();
         }
 
         @Override
         public void cut(Message message) {
             StreamControl streams = control;
             if (streams != null) {
-                MemberId peer = new MemberId(direction == Direction.OUTBOUND ? message.getTo() : message.getFrom());
-                StreamType type = Lane.of(message.getType()) == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
+                MemberId peer = new MemberId(direction == Direction.OUTBOUND ? routed.to() : routed.from());
+                StreamType type = routed.lane() == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
                 streams.close(peer, type, direction, new IOException("cut on purpose, by " + FaultsApi.PATH));
             }
         }
@@ -78,25 +86,40 @@ public final class NodeFaults {
 
     private final class FaultyStreams implements StreamControl {
         private final StreamControl streams;
-        private final MessagePath toPeers;
 
         FaultyStreams(StreamControl streams) {
             this.streams = streams;
-            toPeers = new NodePath(Direction.OUTBOUND, message -> {
-                // If there is no capacity, the transport drops the message and reports it.
-                boolean ignored = streams.offer(message);
-                return RaftCallback.TAKEN;
-            });
         }
 
         @Override
         public boolean offer(Message message) {
-            if (faults.fault(message, Lane.of(message.getType()), toPeers).isPresent()) {
+            Envelope envelope = Routed.of(message).toEnvelope();
+            boolean isQueued = enqueue(envelope);
+            flush(envelope);
+            return isQueued;
+        }
+
+        @Override
+        public boolean enqueue(Envelope envelope) {
+            Routed routed = Routed.sentBy(member, envelope);
+            MessagePath toPeer = new NodePath(Direction.OUTBOUND, routed, () -> {
+                // If there is no capacity, the transport drops the message and reports it.
+                if (streams.enqueue(envelope)) {
+                    streams.flush(envelope);
+                }
+                return RaftCallback.TAKEN;
+            });
+            if (faults.fault(routed, routed.lane(), toPeer).isPresent()) {
                 return true;
             }
-            boolean isQueued = streams.offer(message);
-            faults.passed(message);
+            boolean isQueued = streams.enqueue(envelope);
+            faults.passed(routed);
             return isQueued;
+        }
+
+        @Override
+        public void flush(Envelope envelope) {
+            streams.flush(envelope);
         }
 
         @Override

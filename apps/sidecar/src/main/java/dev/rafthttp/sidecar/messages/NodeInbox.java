@@ -1,10 +1,10 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.MemberId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
-import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,12 +25,19 @@ import java.util.concurrent.RejectedExecutionException;
  * order. Data leaves a quarter of the inbox to urgent messages. The queues take turns, and each gives the node the same number of bytes. This is start-time
  * fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996).
  *
+ * <p>Each group has such queues of its own, and backpressure holds only that group. A round of heartbeats of all groups must fit, so
+ * their messages are bounded in number only per queue. A queue may take as many bytes as stay free, as in the transport: a flood
+ * leaves half of the inbox to the other groups.
+ *
  * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
  * called, or while a stage is completed.
  */
 public final class NodeInbox {
     /** As many as in a lane of the transport. Raft never has that many messages under way to one member. */
     static final int MAX_MESSAGES = 4096;
+
+    /** What a message of a group counts beside its size: its objects, and those of a queue, which it may have for itself. */
+    private static final int GROUP_MESSAGE_BYTES = 256;
 
     private final int maxMessages;
     private final long maxBytes;
@@ -44,7 +51,9 @@ public final class NodeInbox {
     /** The turn of the message that was taken last. A new queue begins here, and so it is due at once. */
     private long turn;
 
+    private int queuesOfNoGroup;
     private int messages;
+    private int messagesInGroups;
     private int backpressured;
     private long bytes;
     private boolean closed;
@@ -77,7 +86,7 @@ public final class NodeInbox {
         /** How many bytes of messages to take. The last message may exceed it. */
         int capacity();
 
-        void add(Message message);
+        void add(Envelope envelope);
     }
 
     /**
@@ -95,29 +104,28 @@ public final class NodeInbox {
     }
 
     /**
-     * Adds a message, after the earlier ones of its peer and class. A message that is larger than the bound is accepted when nothing
+     * Adds a message, after the earlier ones of its peer, group and class. A message that is larger than the bound is accepted when nothing
      * else waits. Does not block.
      *
-     * @param sender the peer whose stream or post brought the message
+     * @param envelope has the peer whose stream or post brought the message
      * @return {@link RaftCallback#TAKEN} if there was capacity. Otherwise a stage that is completed when there is, or when
      *     the message is taken, on the thread that takes messages
      * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
      */
-    public CompletionStage<Void> put(Message message, MemberId sender) {
-        int weight = DecodedSize.weight(message);
+    public CompletionStage<Void> put(Envelope envelope) {
+        int weight = DecodedSize.weight(envelope.message());
         synchronized (this) {
             if (closed) {
                 throw closing();
             }
-            PeerQueue queue = queueOf(new PeerQueue.Flow(sender, MessageClass.of(message.getType())));
+            PeerQueue queue = queueOf(PeerQueue.Flow.of(envelope));
             if (queue.firstBackpressured() != null || !hasCapacity(queue, weight)) {
-                CompletionStage<Void> stage = queue.addBackpressured(message);
+                CompletionStage<Void> stage = queue.addBackpressured(envelope);
                 backpressured++;
                 return stage;
             }
-            queue.add(message, weight);
-            messages++;
-            bytes += weight;
+            queue.add(envelope, weight);
+            count(queue, 1, weight);
         }
         consumer.signal();
         return RaftCallback.TAKEN;
@@ -133,12 +141,28 @@ public final class NodeInbox {
             queue = new PeerQueue(flow, turn);
             queues.put(flow, queue);
             turns.add(queue);
+            queuesOfNoGroup += queue.isInGroup() ? 0 : 1;
         }
         return queue;
     }
 
+    private void count(PeerQueue queue, int more, long weight) {
+        messages += more;
+        messagesInGroups += queue.isInGroup() ? more : 0;
+        bytes += weight;
+    }
+
     private boolean hasCapacity(PeerQueue queue, int weight) {
-        return messages == 0 || (messages < part(maxMessages, queue) && bytes + weight <= part(maxBytes, queue));
+        if (messages == 0) {
+            return true;
+        }
+        long free = part(maxBytes, queue) - bytes - weight;
+        if (!queue.isInGroup()) {
+            return messages - messagesInGroups < part(maxMessages, queue) && free >= 0;
+        }
+        return queue.size() < maxMessages
+                && queue.bytes() + (long) queue.size() * GROUP_MESSAGE_BYTES
+                        <= free - (messagesInGroups + 1L) * GROUP_MESSAGE_BYTES;
     }
 
     /** The part of a bound that the class of a queue may fill. */
@@ -157,11 +181,11 @@ public final class NodeInbox {
      * batch throws, these messages are in doubt.
      */
     int take(Batch batch) {
-        List<Message> some = new ArrayList<>();
+        List<Envelope> some = new ArrayList<>();
         List<CompletableFuture<Void>> admitted = new ArrayList<>();
         try {
             synchronized (this) {
-                int peers = queues.size();
+                int peers = queuesOfNoGroup;
                 poll(batch.capacity(), some, admitted);
                 admitWithinShares(peers, admitted);
             }
@@ -176,7 +200,7 @@ public final class NodeInbox {
         return some.size();
     }
 
-    private void poll(long capacity, List<Message> some, List<CompletableFuture<Void>> admitted) {
+    private void poll(long capacity, List<Envelope> some, List<CompletableFuture<Void>> admitted) {
         long budget = capacity;
         while (budget > 0 && !turns.isEmpty()) {
             // The queue stays among the turns, so that it is not lost if memory runs out below.
@@ -184,6 +208,7 @@ public final class NodeInbox {
             turn = queue.turn();
             if (queue.isEmpty()) {
                 queues.remove(turns.remove().flow());
+                queuesOfNoGroup -= queue.isInGroup() ? 0 : 1;
                 continue;
             }
             if (queue.size() == 0) {
@@ -191,14 +216,13 @@ public final class NodeInbox {
                 admit(queue, admitted);
             }
             long before = queue.bytes();
-            Message message = queue.remove();
+            Envelope envelope = queue.remove();
             long weight = before - queue.bytes();
             turns.add(turns.remove());
-            messages--;
-            bytes -= weight;
+            count(queue, -1, -weight);
             taken++;
-            budget -= weight + Long.BYTES;
-            some.add(message);
+            budget -= weight + NodeFrames.overhead(envelope.group());
+            some.add(envelope);
         }
     }
 
@@ -206,18 +230,19 @@ public final class NodeInbox {
      * Admits messages that are backpressured. A peer that already has its share of the inbox stays backpressured, so
      * that capacity is left for the others.
      *
-     * @param peers how many queues share the inbox
+     * @param peers how many queues of no group share the inbox
      */
     private void admitWithinShares(long peers, List<CompletableFuture<Void>> admitted) {
         if (backpressured == 0) {
             return;
         }
         for (PeerQueue queue : turns) {
-            Message next = queue.firstBackpressured();
+            Envelope next = queue.firstBackpressured();
             while (next != null
-                    && hasCapacity(queue, DecodedSize.weight(next))
-                    && queue.size() * peers < part(maxMessages, queue)
-                    && queue.bytes() * peers < part(maxBytes, queue)) {
+                    && hasCapacity(queue, DecodedSize.weight(next.message()))
+                    && (queue.isInGroup()
+                            || (queue.size() * peers < part(maxMessages, queue)
+                                    && queue.bytes() * peers < part(maxBytes, queue)))) {
                 admit(queue, admitted);
                 next = queue.firstBackpressured();
             }
@@ -228,8 +253,7 @@ public final class NodeInbox {
         long before = queue.bytes();
         queue.admit(admitted);
         backpressured--;
-        messages++;
-        bytes += queue.bytes() - before;
+        count(queue, 1, queue.bytes() - before);
     }
 
     synchronized boolean isEmpty() {

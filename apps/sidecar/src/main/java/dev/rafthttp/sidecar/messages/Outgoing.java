@@ -1,18 +1,21 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.spi.relay.StreamControl;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the node's messages to its peers, after checking them. Any thread. */
@@ -55,8 +58,8 @@ public final class Outgoing {
     /**
      * A decoder for frames that the node posts. The memory of all decoders together is bounded. The caller closes it.
      */
-    public MessageDecoder newDecoder() {
-        return new MessageDecoder(FrameLimits.DEFAULT, posted);
+    public NodeFrameDecoder newDecoder() {
+        return new NodeFrameDecoder(FrameLimits.DEFAULT, posted);
     }
 
     /** An account in the same budget, for JSON. The caller closes it. */
@@ -64,20 +67,28 @@ public final class Outgoing {
         return posted.open();
     }
 
+    /** The node's own ID. */
+    public MemberId member() {
+        return member;
+    }
+
     /** Why a message may not be sent; null if it may. */
-    public @Nullable DropReason check(Message message) {
-        @Nullable DropReason reason = rules.checkSent(message);
-        return reason == null && !peers.isPeer(message.getTo()) ? DropReason.UNKNOWN_PEER : reason;
+    public @Nullable DropReason check(Routed routed) {
+        Message message = routed.message();
+        @Nullable DropReason reason = routed.isInGroup() ? rules.checkSentInGroup(message) : rules.checkSent(message);
+        return reason == null && !peers.isPeer(routed.to()) ? DropReason.UNKNOWN_PEER : reason;
     }
 
     /** What is wrong with a message that {@link #check} has refused, for the author of the node. */
-    String explain(DropReason reason, Message message) {
+    String explain(DropReason reason, Routed routed) {
+        Message message = routed.message();
         return switch (reason) {
             case FROM_MISMATCH ->
                 "from is " + bothWays(message.getFrom()) + ": expected this member, " + bothWays(member.value());
             case FROM_REMOVED -> "from is " + bothWays(message.getFrom()) + ", a member that has been removed";
             case UNKNOWN_PEER ->
-                "to is " + bothWays(message.getTo()) + ": expected one of GET /v1/peers" + meantPeer(message.getTo());
+                (routed.isInGroup() ? "member, or without it to, is " : "to is ") + bothWays(routed.to())
+                        + ": expected one of GET /v1/peers" + meantPeer(routed.to());
             default -> "type is " + MessageText.type(message) + ": expected one that Raft sends to other members";
         };
     }
@@ -96,18 +107,32 @@ public final class Outgoing {
     }
 
     /**
-     * Sends a message that has been checked.
+     * Sends a message that has been checked. One of a group waits for {@link #flush}, so that a round of heartbeats takes few writes.
      *
+     * @param unflushed gets such a message
      * @return false if it is dropped, because its lane is full, or because its peer cannot be reached or has just been
      *     removed
      */
-    boolean send(Message message) {
-        raft.saw(0, member.value(), message.getTo(), message);
-        if (!streams.offer(message)) {
-            return false;
+    boolean send(Routed routed, List<Envelope> unflushed) {
+        raft.saw(routed.group(), member.value(), routed.to(), routed.message());
+        boolean isQueued;
+        if (routed.isInGroup()) {
+            Envelope envelope = routed.toEnvelope();
+            unflushed.add(envelope);
+            isQueued = streams.enqueue(envelope);
+        } else {
+            isQueued = streams.offer(routed.message());
         }
-        tap.saw(message);
-        return true;
+        if (isQueued) {
+            tap.saw(routed);
+        }
+        return isQueued;
+    }
+
+    /** Lets the lanes of these messages be written, and empties the list. */
+    void flush(List<Envelope> unflushed) {
+        unflushed.forEach(streams::flush);
+        unflushed.clear();
     }
 
     /** The counts of messages that may not be sent. */
@@ -116,8 +141,8 @@ public final class Outgoing {
     }
 
     /** Shows the tap a message that is sent with its data, on a connection of its own. */
-    public void sending(Message message) {
-        tap.saw(message);
+    public void sending(Routed routed) {
+        tap.saw(routed);
     }
 
     public boolean isClosing() {

@@ -2,11 +2,13 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.RequestBody;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;
@@ -20,7 +22,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
             Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
 
     private final PostedMessages posted;
-    private MessageDecoder decoder;
+    private NodeFrameDecoder decoder;
     private final FramingError invalid = new FramingError();
     private long offset;
 
@@ -54,6 +56,8 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
             refuseForMemory(e);
         } catch (MemoryLimitException e) {
             refuseForMemory(e);
+        } finally {
+            posted.flush();
         }
         return false;
     }
@@ -84,6 +88,15 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
 
     @Override
     public boolean message(Message message, int encodedBytes) {
+        return send(Routed.of(message), encodedBytes);
+    }
+
+    @Override
+    public boolean envelope(Envelope envelope, int encodedBytes) {
+        return send(Routed.sentBy(posted.member(), envelope), encodedBytes);
+    }
+
+    private boolean send(Routed message, int encodedBytes) {
         sending = true;
         posted.send(message, offset);
         sending = false;
@@ -93,7 +106,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
 
     @Override
     public void linkHeartbeat() {
-        posted.drop(DropReason.FROM_MISMATCH, LINK_HEARTBEAT);
+        posted.drop(DropReason.FROM_MISMATCH, Routed.of(LINK_HEARTBEAT));
         offset = decoder.offset();
     }
 

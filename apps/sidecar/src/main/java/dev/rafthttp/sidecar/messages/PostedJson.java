@@ -5,6 +5,7 @@ import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
@@ -42,6 +43,8 @@ public final class PostedJson implements RequestBody.Sink {
         } catch (MemoryLimitException e) {
             objects.close();
             posted.refuseForMemory(objects.objectStart(), e);
+        } finally {
+            posted.flush();
         }
         return false;
     }
@@ -49,8 +52,8 @@ public final class PostedJson implements RequestBody.Sink {
     private void send(ByteBuffer utf8, long start) {
         isAny = true;
         try {
-            Message message = MessageJson.parse(utf8);
-            checkType(message);
+            Routed message = MessageJson.parseSent(utf8, posted.member());
+            checkType(message.message());
             posted.send(message, start);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("the object at offset " + start + " is " + e.getMessage(), e);

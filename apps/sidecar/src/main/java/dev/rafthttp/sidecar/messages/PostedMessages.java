@@ -2,16 +2,21 @@ package dev.rafthttp.sidecar.messages;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.ErrorGuard;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.LogText;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
@@ -42,6 +47,7 @@ public final class PostedMessages {
     /** For each reason of a drop, what was wrong with the first such message. */
     private final Map<String, String> reasons = new LinkedHashMap<>();
 
+    private final List<Envelope> unflushed = new ArrayList<>();
     private long accepted;
     private long dropped;
 
@@ -62,8 +68,8 @@ public final class PostedMessages {
      * @param offset its offset in the body, for the error
      * @throws IllegalArgumentException if it has zero bytes
      */
-    void send(Message message, long offset) {
-        if (message.getSerializedSize() == 0) {
+    void send(Routed message, long offset) {
+        if (message.message().getSerializedSize() == 0) {
             throw new IllegalArgumentException(
                     "the message at offset " + offset + " has zero bytes, and not even a type");
         }
@@ -76,15 +82,16 @@ public final class PostedMessages {
             dropped++;
             reasons.computeIfAbsent(
                     "not_queued",
-                    any -> "the queue to member " + Long.toHexString(message.getTo())
+                    any -> "the queue" + LogText.ofGroup(message.group()) + " to member "
+                            + Long.toHexString(message.to())
                             + " is full, or that member cannot be"
                             + " reached; its lanes in GET /v1/status count which");
         }
     }
 
-    private boolean isSent(Message message) {
+    private boolean isSent(Routed message) {
         try {
-            return outgoing.send(message);
+            return outgoing.send(message, unflushed);
         } catch (Error e) {
             // Nobody knows what the queue has half done.
             FatalErrors.report(e);
@@ -92,8 +99,18 @@ public final class PostedMessages {
         }
     }
 
+    /** To be called when all bytes that have arrived are read, or cannot be. */
+    void flush() {
+        outgoing.flush(unflushed);
+    }
+
+    /** The node's own ID. */
+    MemberId member() {
+        return outgoing.member();
+    }
+
     /** A decoder for a body with frames. The caller closes it. */
-    MessageDecoder newDecoder() {
+    NodeFrameDecoder newDecoder() {
         return outgoing.newDecoder();
     }
 
@@ -103,7 +120,7 @@ public final class PostedMessages {
     }
 
     /** Counts a message that may not be sent. */
-    void drop(DropReason reason, Message message) {
+    void drop(DropReason reason, Routed message) {
         dropped++;
         reasons.computeIfAbsent(reason.label(), any -> outgoing.explain(reason, message));
         outgoing.unsent().add(reason, message, request.getComponents().getScheduler());

@@ -3,11 +3,14 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.Repeated;
+import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.internal.util.LogText;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.slf4j.Logger;
@@ -22,13 +25,14 @@ public final class UnsentMessages {
 
     private static final long TOLD_EVERY_MILLIS = 1_000;
 
-    private final Repeated<DropReason, Message> dropped;
+    private final Repeated<DropReason, Routed> dropped;
 
     /** One limiter per reason, so that one error of the node does not hide another. */
     private final Map<DropReason, LogLimiter> logs = new EnumMap<>(DropReason.class);
 
-    /** The data of an event. Type, from and to are those of the last message. */
-    private record Dropped(String reason, long messages, long total, String type, String from, String to) {}
+    /** The data of an event. Type, group and the members from and to are those of the last message. */
+    private record Dropped(
+            String reason, long messages, long total, String type, String from, String to, Optional<String> group) {}
 
     UnsentMessages(NodeEvents events) {
         dropped = new Repeated<>(
@@ -39,9 +43,10 @@ public final class UnsentMessages {
                                 reason.label(),
                                 count,
                                 total,
-                                MessageText.type(last),
-                                hex(last.getFrom()),
-                                hex(last.getTo()))));
+                                MessageText.type(last.message()),
+                                hex(last.from()),
+                                hex(last.to()),
+                                Documents.group(last.group()))));
         for (DropReason reason : DropReason.values()) {
             logs.put(reason, new LogLimiter(System::nanoTime));
         }
@@ -52,16 +57,16 @@ public final class UnsentMessages {
      *
      * @param scheduler runs the task that tells the node of further messages
      */
-    void add(DropReason reason, Message message, Scheduler scheduler) {
+    void add(DropReason reason, Routed message, Scheduler scheduler) {
         dropped.add(reason, message, (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         LogLimiter limiter = logs.get(reason);
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
             LOG.warn(
                     "dropped {} of the node, from {} to {}: {}; {} more since the last such line",
-                    MessageText.type(message),
-                    hex(message.getFrom()),
-                    hex(message.getTo()),
+                    MessageText.type(message.message()) + LogText.ofGroup(message.group()),
+                    hex(message.from()),
+                    hex(message.to()),
                     reason.label(),
                     suppressed);
         }

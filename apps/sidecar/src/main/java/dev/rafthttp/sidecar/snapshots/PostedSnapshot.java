@@ -2,19 +2,23 @@ package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.ErrorGuard;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.FramingError;
+import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,11 +59,12 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     private final Request request;
     private final Response response;
     private final Callback callback;
-    private final BiConsumer<Message, PostedSnapshot> sender;
-    private final MessageDecoder decoder;
+    private final BiConsumer<Routed, PostedSnapshot> sender;
+    private final MemberId member;
+    private final NodeFrameDecoder decoder;
     private final FramingError invalid = new FramingError();
-    private final ByteBuffer length = ByteBuffer.allocate(Long.BYTES);
-    private @Nullable Message message;
+
+    private @Nullable Routed message;
 
     /**
      * Whether the chunk in which the message ended has become {@link #left}. Belongs to the thread that reads the
@@ -86,19 +91,20 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     private @Nullable Runnable arrived;
 
     /**
-     * @param decoder decodes the message. It is closed after that, or when the request fails
+     * @param outgoing gives a decoder for the message, which is closed after that, or when the request fails
      * @param sender takes the message, and this object with the snapshot data
      */
     PostedSnapshot(
             Request request,
             Response response,
             Callback callback,
-            MessageDecoder decoder,
-            BiConsumer<Message, PostedSnapshot> sender) {
+            Outgoing outgoing,
+            BiConsumer<Routed, PostedSnapshot> sender) {
         this.request = request;
         this.response = response;
         this.callback = callback;
-        this.decoder = decoder;
+        member = outgoing.member();
+        decoder = outgoing.newDecoder();
         this.sender = sender;
     }
 
@@ -185,7 +191,9 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
         ByteBuffer arrived = chunk.getByteBuffer();
         invalid.look(arrived);
         try {
-            decode(arrived);
+            if (message == null) {
+                decoder.decode(arrived, this);
+            }
         } catch (FrameTooLargeException e) {
             refuseFrame(HttpStatus.PAYLOAD_TOO_LARGE_413, e.getMessage());
             return false;
@@ -207,7 +215,7 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
             }
             return false;
         }
-        Message whole = message;
+        Routed whole = message;
         if (whole != null && file.isPresent() && arrived.hasRemaining()) {
             refuse(
                     HttpStatus.BAD_REQUEST_400,
@@ -232,21 +240,6 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
         return true;
     }
 
-    /** Gives the decoder only the first frame, and no bytes of the snapshot data. */
-    private void decode(ByteBuffer arrived) {
-        while (arrived.hasRemaining() && message == null) {
-            boolean isInLength = length.hasRemaining();
-            long wanted = isInLength ? length.remaining() : Long.BYTES + length.getLong(0) - decoder.offset();
-            int count = (int) Math.min(wanted, arrived.remaining());
-            ByteBuffer some = arrived.slice(arrived.position(), count);
-            arrived.position(arrived.position() + count);
-            if (isInLength) {
-                length.put(some.duplicate());
-            }
-            decoder.decode(some, this);
-        }
-    }
-
     private void refuseFrame(int status, @Nullable String error) {
         Optional<String> recognized = invalid.recognized();
         if (recognized.isPresent()) {
@@ -261,10 +254,17 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
         }
     }
 
+    /** Stops the decoder, because what follows is snapshot data. */
     @Override
     public boolean message(Message first, int encodedBytes) {
-        message = first;
-        return true;
+        message = Routed.of(first);
+        return false;
+    }
+
+    @Override
+    public boolean envelope(Envelope first, int encodedBytes) {
+        message = Routed.sentBy(member, first);
+        return false;
     }
 
     @Override

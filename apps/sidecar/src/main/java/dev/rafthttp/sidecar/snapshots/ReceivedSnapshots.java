@@ -1,10 +1,11 @@
 package dev.rafthttp.sidecar.snapshots;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.snapshot.SnapshotRetention;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Stored;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -23,17 +24,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshot data that came from peers. Two snapshots with the same term and index share a file. Each of them has a claim
+ * The snapshot data that came from peers. Two snapshots with the same group, term and index share a file. Each of them has a claim
  * on it, and the file is deleted with the last claim. Otherwise, a node that deletes the first snapshot would also
  * delete the second, of which it may not have heard yet. Who may send the second is
  * the rule of {@link SnapshotReceiver#storing}.
  *
  * <p>A file that the node does not delete expires. It is evicted before that if its space is needed, unless it has just arrived or
- * is the latest: the node may still have to read those.
+ * is the latest of its group: the node may still have to read those.
  *
  * <p>Any thread. Guarded by its own lock, which is not held while snapshot data is stored.
  */
@@ -50,10 +52,10 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
     private final SnapshotReceiver storing;
 
     /** The claims on each file. A file without an entry has one claim, of an unknown member. */
-    private final Map<Path, Claims> claims = new HashMap<>();
+    private final Map<SnapshotKey, Claims> claims = new HashMap<>();
 
     /** The files whose messages the node has not been given yet, once for each. */
-    private final List<Path> arriving = new ArrayList<>();
+    private final List<SnapshotKey> arriving = new ArrayList<>();
 
     private record Claims(long sender, int count) {}
 
@@ -70,33 +72,44 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
         } catch (IOException e) {
             throw new SnapshotStoreException(e);
         }
-        return claiming(snapshot, () -> storing.receive(snapshot, new Evicting(snapshotData)));
+        return claiming(
+                SnapshotKey.of(Envelope.NO_GROUP, snapshot),
+                snapshot.getFrom(),
+                () -> storing.receive(snapshot, new Evicting(snapshotData)));
     }
 
     @Override
     public CompletionStage<Void> receive(Message snapshot, Path snapshotData) throws Exception {
-        return claiming(snapshot, () -> storing.receive(snapshot, snapshotData));
+        return claiming(
+                SnapshotKey.of(Envelope.NO_GROUP, snapshot),
+                snapshot.getFrom(),
+                () -> storing.receive(snapshot, snapshotData));
     }
 
-    private CompletionStage<Void> claiming(Message snapshot, Callable<CompletionStage<Void>> receiving)
+    @Override
+    public CompletionStage<Void> receive(Envelope snapshot, Path snapshotData) throws Exception {
+        return claiming(
+                SnapshotKey.of(snapshot.group(), snapshot.message()),
+                snapshot.peer().value(),
+                () -> storing.receive(snapshot, snapshotData));
+    }
+
+    private CompletionStage<Void> claiming(SnapshotKey key, long sender, Callable<CompletionStage<Void>> receiving)
             throws Exception {
-        SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
-        long term = metadata.getTerm();
-        long index = metadata.getIndex();
         // The claim comes first, so that the file stays if the node deletes the earlier snapshot meanwhile.
-        claim(term, index, snapshot.getFrom());
+        claim(key, sender);
         try {
             CompletionStage<Void> delivered = receiving.call();
-            storedBy(term, index, snapshot.getFrom());
+            storedBy(key, sender);
             return delivered.whenComplete((taken, failure) -> {
-                arrived(term, index);
+                arrived(key);
                 if (failure != null) {
-                    giveBack(term, index, failure);
+                    giveBack(key, failure);
                 }
             });
         } catch (Exception | Error e) {
-            arrived(term, index);
-            giveBack(term, index, e);
+            arrived(key);
+            giveBack(key, e);
             throw e;
         }
     }
@@ -110,7 +123,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
     private void checkShare(long sender, long partialBytes) throws IOException {
         while (true) {
             long stored = filesOf(sender).stream()
-                    .mapToLong(file -> file.toFile().length())
+                    .mapToLong(key -> path(key).toFile().length())
                     .sum();
             long free = store.freeBytes() + partialBytes;
             if (stored <= free) {
@@ -147,9 +160,10 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
 
     /** The oldest first. */
     private synchronized List<Stored> evictable() throws IOException {
-        List<Stored> all = store.list();
-        return all.stream()
-                .limit(Math.max(0, all.size() - 1))
+        List<Stored> all = list();
+        return IntStream.range(0, all.size() - 1)
+                .filter(i -> all.get(i).group() == all.get(i + 1).group())
+                .mapToObj(all::get)
                 .filter(file -> isUnclaimedFor(file, MIN_AGE))
                 .sorted(Comparator.comparing(Stored::stored))
                 .toList();
@@ -158,7 +172,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
     /** Deletes the files that are older than an age. */
     synchronized void expire(Duration age) {
         try {
-            for (Stored file : store.list()) {
+            for (Stored file : list()) {
                 if (isUnclaimedFor(file, age)) {
                     discard(file, "it is older than --snapshot-max-age");
                 }
@@ -169,16 +183,16 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
     }
 
     private boolean isUnclaimedFor(Stored file, Duration age) {
-        return file.stored().plus(age).isBefore(Instant.now()) && !arriving.contains(path(file.term(), file.index()));
+        return file.stored().plus(age).isBefore(Instant.now()) && !arriving.contains(SnapshotKey.of(file));
     }
 
     private void discard(Stored file, String why) throws IOException {
-        claims.remove(path(file.term(), file.index()));
-        if (store.delete(file.term(), file.index())) {
+        claims.remove(SnapshotKey.of(file));
+        if (store.ofGroup(file.group()).delete(file.term(), file.index())) {
             LOG.warn(
                     "deleted the snapshot data of term {} and index {}, which the node has left since {}: {}",
                     Long.toUnsignedString(file.term()),
-                    Long.toUnsignedString(file.index()),
+                    Long.toUnsignedString(file.index()) + LogText.ofGroup(file.group()),
                     file.stored(),
                     why);
         }
@@ -204,39 +218,38 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
         }
     }
 
-    private synchronized List<Path> filesOf(long sender) {
+    private synchronized List<SnapshotKey> filesOf(long sender) {
         return claims.entrySet().stream()
                 .filter(each -> each.getValue().sender == sender)
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
-    private void giveBack(long term, long index, Throwable cause) {
+    private void giveBack(SnapshotKey key, Throwable cause) {
         try {
-            boolean ignored = release(path(term, index), term, index);
+            boolean ignored = release(key);
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
     }
 
-    private synchronized void claim(long term, long index, long sender) {
-        Path file = path(term, index);
-        Claims before = claims.getOrDefault(file, new Claims(sender, Files.exists(file) ? 1 : 0));
-        claims.put(file, new Claims(before.sender, before.count + 1));
-        arriving.add(file);
+    private synchronized void claim(SnapshotKey key, long sender) {
+        Claims before = claims.getOrDefault(key, new Claims(sender, Files.exists(path(key)) ? 1 : 0));
+        claims.put(key, new Claims(before.sender, before.count + 1));
+        arriving.add(key);
     }
 
-    private synchronized void arrived(long term, long index) {
-        arriving.remove(path(term, index));
+    private synchronized void arrived(SnapshotKey key) {
+        arriving.remove(key);
     }
 
-    private synchronized void storedBy(long term, long index, long sender) {
-        claims.computeIfPresent(path(term, index), (file, before) -> new Claims(sender, before.count));
+    private synchronized void storedBy(SnapshotKey key, long sender) {
+        claims.computeIfPresent(key, (any, before) -> new Claims(sender, before.count));
     }
 
-    /** The snapshot data that is stored, by term and then by index. */
+    /** The snapshot data that is stored, by group, term and index. */
     List<Stored> list() throws IOException {
-        return store.list();
+        return store.listAllGroups();
     }
 
     /**
@@ -244,23 +257,22 @@ public final class ReceivedSnapshots implements SnapshotReceiver, SnapshotRetent
      *
      * @return whether there was such a file
      */
-    boolean delete(long term, long index) throws IOException {
-        Path file = path(term, index);
-        return Files.exists(file) && release(file, term, index);
+    boolean delete(SnapshotKey key) throws IOException {
+        return Files.exists(path(key)) && release(key);
     }
 
-    private synchronized boolean release(Path file, long term, long index) throws IOException {
-        Claims before = claims.get(file);
+    private synchronized boolean release(SnapshotKey key) throws IOException {
+        Claims before = claims.get(key);
         if (before != null && before.count > 1) {
-            claims.put(file, new Claims(before.sender, before.count - 1));
+            claims.put(key, new Claims(before.sender, before.count - 1));
             return true;
         }
-        claims.remove(file);
-        return store.delete(term, index);
+        claims.remove(key);
+        return store.ofGroup(key.group()).delete(key.term(), key.index());
     }
 
     /** The path of a snapshot's data file, which need not exist. */
-    Path path(long term, long index) {
-        return store.path(term, index);
+    Path path(SnapshotKey key) {
+        return store.ofGroup(key.group()).path(key.term(), key.index());
     }
 }

@@ -6,7 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.spi.Direction;
@@ -43,14 +43,15 @@ public final class SnapshotEvents implements TransportListener {
 
             @Override
             public void snapshotProgress(SnapshotProgress progress) {
-                String id = id(peer, progress.term(), progress.index());
+                String id = id(peer, progress);
                 if (progress.outbound()) {
                     sending.stream()
                             .filter(each -> each.id.equals(id))
                             .findFirst()
                             .ifPresent(each -> each.moved(progress));
                 } else {
-                    events.snapshotReceiving(peer, running(id, peer, progress, progress.totalBytes()));
+                    events.snapshotReceiving(
+                            peer, progress.group(), running(id, peer, progress, progress.totalBytes()));
                 }
             }
 
@@ -67,14 +68,15 @@ public final class SnapshotEvents implements TransportListener {
         };
     }
 
-    private static String id(MemberId peer, long term, long index) {
-        return peer + "-" + Long.toUnsignedString(term) + "-" + Long.toUnsignedString(index);
+    private static String id(MemberId peer, SnapshotProgress progress) {
+        return peer + "-" + new SnapshotKey(progress.group(), progress.term(), progress.index());
     }
 
     /** The fields that all these events have. */
     private static JsonObject counts(String id, MemberId peer, SnapshotProgress progress, OptionalLong total) {
         JsonObject data = SnapshotsApi.id(id);
         data.addProperty("peer", peer.toString());
+        Documents.group(progress.group()).ifPresent(group -> data.addProperty("group", group));
         data.addProperty("bytes", Math.min(progress.bytes(), total.orElse(Long.MAX_VALUE)));
         total.ifPresent(bytes -> data.addProperty("totalBytes", bytes));
         JsonObject retries = new JsonObject();
@@ -100,11 +102,11 @@ public final class SnapshotEvents implements TransportListener {
      *
      * @param dataBytes -1 if unknown
      */
-    Sending begin(Message message, long dataBytes) {
-        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
+    Sending begin(Envelope snapshot, long dataBytes) {
+        SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
         SnapshotProgress queued = new SnapshotProgress(
                 true,
-                Envelope.NO_GROUP,
+                snapshot.group(),
                 metadata.getTerm(),
                 metadata.getIndex(),
                 SnapshotProgress.State.QUEUED,
@@ -113,7 +115,7 @@ public final class SnapshotEvents implements TransportListener {
                 0,
                 Map.of(),
                 Optional.empty());
-        Sending begun = new Sending(new MemberId(message.getTo()), queued);
+        Sending begun = new Sending(snapshot, queued);
         begun.moved(queued);
         sending.add(begun);
         return begun;
@@ -122,6 +124,7 @@ public final class SnapshotEvents implements TransportListener {
     /** The events of one snapshot of the node. Guarded by its own lock, so that no progress follows the end. */
     final class Sending {
         private final String id;
+        private final Envelope snapshot;
         private final MemberId peer;
 
         /** Of the snapshot data alone. The transport also counts the message. */
@@ -130,9 +133,10 @@ public final class SnapshotEvents implements TransportListener {
         private SnapshotProgress last;
         private boolean isOver;
 
-        private Sending(MemberId peer, SnapshotProgress queued) {
-            this.peer = peer;
-            id = SnapshotEvents.id(peer, queued.term(), queued.index());
+        private Sending(Envelope snapshot, SnapshotProgress queued) {
+            this.snapshot = snapshot;
+            peer = snapshot.peer();
+            id = SnapshotEvents.id(peer, queued);
             total = queued.totalBytes();
             last = queued;
         }
@@ -170,7 +174,7 @@ public final class SnapshotEvents implements TransportListener {
         /** Also reports the failure to Raft, in place of the transport. */
         synchronized void givenUp(String reason) {
             if (!isOver) {
-                events.snapshot(peer, SnapshotStatus.FAILURE);
+                events.snapshot(snapshot, SnapshotStatus.FAILURE);
                 failed(reason);
             }
         }

@@ -2,11 +2,14 @@ package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonErrors;
+import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -48,11 +51,12 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotsApi extends Handler.Abstract {
     static final String PATH = "/v1/snapshots";
 
-    /** How many snapshots the node may send at the same time: as many as may be sent to one peer. */
+    /** How many snapshots of no group the node may send at the same time: as many as may be sent to one peer. */
     static final int MAX_SENDING = Peer.MAX_SNAPSHOTS;
 
-    /** Unsigned decimal numbers without padding, as in a message's JSON. */
-    private static final Pattern NAME = Pattern.compile(PATH + "/(0|[1-9][0-9]{0,19})-(0|[1-9][0-9]{0,19})");
+    /** A {@link SnapshotKey}: unsigned decimal numbers without padding, as in a message's JSON. */
+    private static final Pattern NAME =
+            Pattern.compile(PATH + "/(?:([1-9][0-9]{0,19})-)?(0|[1-9][0-9]{0,19})-(0|[1-9][0-9]{0,19})");
 
     /** One of the tags of an If-Match or If-None-Match, with the comma or the end of the value behind it. */
     private static final Pattern TAG = Pattern.compile("\\G\\s*(?:(?:W/)?\"[^\"]*\"|[^\",;\\s]*)\\s*(,|$)");
@@ -67,23 +71,39 @@ public final class SnapshotsApi extends Handler.Abstract {
     private final SpoolFolder spools;
     private final SourceFolder sources;
     private final ResourceService files = new ResourceService();
-    private final Semaphore sending = new Semaphore(MAX_SENDING);
+    private final Quota ofNoGroup = new Quota(MAX_SENDING, "snapshots");
+    private final Quota postsOfGroups;
+    private final Quota filesOfGroups;
     private final Set<PostedSnapshot> inFlight = ConcurrentHashMap.newKeySet();
+
+    private record Quota(int limit, String what, Semaphore permits) {
+        Quota(int limit, String what) {
+            this(limit, what, new Semaphore(limit));
+        }
+    }
 
     private record Listing(List<Listed> snapshots) {}
 
-    /** Term and index are decimal strings, as in a message's JSON. */
-    private record Listed(String id, String term, String index, long bytes, Instant stored) {
+    /** Group, term and index are decimal strings, as in a message's JSON. */
+    private record Listed(String id, Optional<String> group, String term, String index, long bytes, Instant stored) {
         static Listed of(FileSnapshotStore.Stored data) {
             String term = Long.toUnsignedString(data.term());
             String index = Long.toUnsignedString(data.index());
-            return new Listed(term + "-" + index, term, index, data.bytes(), data.stored());
+            return new Listed(
+                    SnapshotKey.of(data).toString(),
+                    Documents.group(data.group()),
+                    term,
+                    index,
+                    data.bytes(),
+                    data.stored());
         }
     }
 
     /**
      * @param snapshotStore the snapshot data that came from peers
      * @param maxAge after which that data expires, while this handler runs
+     * @param connections how many the API may have, which also says how many files the process can spare. A snapshot of a group that
+     *     waits for its turn holds a file or a connection, and half of the connections are left for everything else
      */
     public SnapshotsApi(
             RaftTransport transport,
@@ -92,7 +112,8 @@ public final class SnapshotsApi extends Handler.Abstract {
             ReceivedSnapshots snapshotStore,
             Duration maxAge,
             SpoolFolder spools,
-            SourceFolder sources) {
+            SourceFolder sources,
+            int connections) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.events = events;
@@ -100,6 +121,8 @@ public final class SnapshotsApi extends Handler.Abstract {
         this.maxAge = maxAge;
         this.spools = spools;
         this.sources = sources;
+        postsOfGroups = new Quota(Math.max(1, connections / 2), "posted snapshots of groups");
+        filesOfGroups = new Quota(connections, "files of groups");
         files.setAcceptRanges(true);
         files.setEtags(true);
         installBean(files);
@@ -136,7 +159,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         String path = Request.getPathInContext(request);
         if (path.equals(PATH)) {
             if (HttpMethod.POST.is(request.getMethod())) {
-                new PostedSnapshot(request, response, callback, outgoing.newDecoder(), this::send).begin();
+                new PostedSnapshot(request, response, callback, outgoing, this::send).begin();
             } else if (Json.isAllowed(request, response, callback, "GET", "HEAD", "POST")) {
                 Json.respond(
                         response,
@@ -160,13 +183,15 @@ public final class SnapshotsApi extends Handler.Abstract {
                     callback,
                     HttpStatus.BAD_REQUEST_400,
                     path + ": expected " + PATH
-                            + "/TERM-INDEX, both decimal without padding, as in the metadata of the MsgSnap");
+                            + "/TERM-INDEX, or in a group GROUP-TERM-INDEX, all decimal without padding, as in the metadata of the MsgSnap");
             return true;
         }
         try {
             one(
-                    Long.parseUnsignedLong(name.group(1)),
-                    Long.parseUnsignedLong(name.group(2)),
+                    new SnapshotKey(
+                            name.group(1) == null ? Envelope.NO_GROUP : Long.parseUnsignedLong(name.group(1)),
+                            Long.parseUnsignedLong(name.group(2)),
+                            Long.parseUnsignedLong(name.group(3))),
                     request,
                     response,
                     callback);
@@ -176,16 +201,16 @@ public final class SnapshotsApi extends Handler.Abstract {
         return true;
     }
 
-    private void one(long term, long index, Request request, Response response, Callback callback) throws IOException {
+    private void one(SnapshotKey key, Request request, Response response, Callback callback) throws IOException {
         if (HttpMethod.DELETE.is(request.getMethod())) {
-            if (snapshotStore.delete(term, index)) {
+            if (snapshotStore.delete(key)) {
                 response.setStatus(HttpStatus.NO_CONTENT_204);
                 callback.succeeded();
             } else {
                 unknown(request, response, callback);
             }
         } else {
-            give(snapshotStore.path(term, index), request, response, callback);
+            give(snapshotStore.path(key), request, response, callback);
         }
     }
 
@@ -262,7 +287,7 @@ public final class SnapshotsApi extends Handler.Abstract {
                 callback,
                 HttpStatus.NOT_FOUND_404,
                 "there is no snapshot data " + Request.getPathInContext(request)
-                        + ": expected the term and index of a MsgSnap that came and has not been deleted");
+                        + ": expected the group, if any, and the term and index of a MsgSnap that came and has not been deleted");
     }
 
     /**
@@ -291,7 +316,8 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     /** Gives the transport a message and its data. The request is answered when its body has been read. */
-    private void send(Message message, PostedSnapshot posted) {
+    private void send(Routed routed, PostedSnapshot posted) {
+        Message message = routed.message();
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
             posted.refuse(
                     HttpStatus.BAD_REQUEST_400,
@@ -299,20 +325,26 @@ public final class SnapshotsApi extends Handler.Abstract {
                             + ": expected a MsgSnap with a snapshot");
             return;
         }
-        @Nullable DropReason reason = outgoing.check(message);
+        @Nullable DropReason reason = outgoing.check(routed);
         if (reason != null) {
             posted.refuse(
                     reason == DropReason.UNKNOWN_PEER ? HttpStatus.NOT_FOUND_404 : HttpStatus.BAD_REQUEST_400,
-                    "the message at offset 0 is from " + hex(message.getFrom()) + " to " + hex(message.getTo()) + ": "
-                            + reason.label() + ", expected this member as from, and one of GET /v1/peers as to");
+                    "the message at offset 0 is from " + hex(routed.from()) + " to " + hex(routed.to()) + ": "
+                            + reason.label()
+                            + (routed.isInGroup()
+                                    ? ", expected one of GET /v1/peers as member"
+                                    : ", expected this member as from, and one of GET /v1/peers as to"));
             return;
         }
         if (outgoing.isClosing()) {
             posted.busy("the sidecar is closing, and takes no more snapshots");
             return;
         }
+        Quota quota = !routed.isInGroup() ? ofNoGroup : posted.file().isPresent() ? filesOfGroups : postsOfGroups;
+        Semaphore sending = quota.permits;
         if (!sending.tryAcquire()) {
-            posted.busy(MAX_SENDING + " snapshots are already being sent, which is the limit: try again later");
+            posted.busy(
+                    quota.limit + " " + quota.what + " are already being sent, which is the limit: try again later");
             return;
         }
         FileChannel file;
@@ -326,24 +358,28 @@ public final class SnapshotsApi extends Handler.Abstract {
             sending.release();
             throw e;
         }
-        transfer(message, posted, file);
+        transfer(routed, posted, file, sending);
     }
 
-    /** @param file null if the data is in the request */
-    private void transfer(Message message, PostedSnapshot posted, @Nullable FileChannel file) {
+    /**
+     * @param file null if the data is in the request
+     * @param sending has given a permit, and gets it back at the end
+     */
+    private void transfer(Routed routed, PostedSnapshot posted, @Nullable FileChannel file, Semaphore sending) {
+        Envelope snapshot = routed.toEnvelope();
         SnapshotEvents.Sending progress = null;
         try {
             long bytes = file == null ? posted.dataBytes() : sizeOf(file);
-            progress = events.begin(message, bytes);
+            progress = events.begin(snapshot, bytes);
             posted.sending(progress);
             inFlight.add(posted);
-            outgoing.sending(message);
+            outgoing.sending(routed);
             CompletionStage<Void> outcome = file == null
                     ? transport.sendSnapshot(
-                            message,
+                            snapshot,
                             new SpooledData(posted, bytes, spools, getServer().getThreadPool()),
                             bytes)
-                    : transport.sendSnapshot(message, file);
+                    : transport.sendSnapshot(snapshot, file);
             outcome.whenComplete((done, failure) -> {
                 sending.release();
                 try {

@@ -32,7 +32,9 @@ final class SpooledData extends AsyncSnapshotData implements Rewindable {
     private final long size;
     private final SpoolFolder folder;
     private final Executor executor;
-    private final byte[] buffer = new byte[BUFFER_BYTES];
+
+    /** Empty until the copying begins, because hundreds of snapshots may wait for their turn. */
+    private byte[] buffer = {};
 
     private boolean isStarted;
     private boolean isComplete;
@@ -150,6 +152,7 @@ final class SpooledData extends AsyncSnapshotData implements Rewindable {
                 waiting = arrived;
                 if (!isStarted) {
                     isStarted = true;
+                    buffer = new byte[BUFFER_BYTES];
                     copyLater();
                 }
                 return false;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -76,13 +77,14 @@ class CallbackLimitTest {
             }
         });
         node.start();
-        sizes.forEach(size -> inbox.put(
+        sizes.forEach(size -> inbox.put(new Envelope(
+                PEER,
+                0,
                 Message.newBuilder()
                         .setType(MessageType.MsgApp)
                         .setIndex(inbox.size())
                         .setContext(ByteString.copyFrom(new byte[size]))
-                        .build(),
-                PEER));
+                        .build())));
         poster.start();
         await().until(() -> inbox.isEmpty() && poster.isIdle());
     }

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
@@ -87,7 +88,7 @@ class CallbackPosterTest {
                 new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, WHOLE_POST_MILLIS)) {
             poster.start();
 
-            inbox.put(message(1), new MemberId(1));
+            inbox.put(new Envelope(new MemberId(1), 0, message(1)));
 
             await().atMost(LIMIT).until(() -> posts.get() >= 2);
             assertThat(poster.isAttached()).isFalse();
@@ -101,7 +102,7 @@ class CallbackPosterTest {
                 new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, 10 * WHOLE_POST_MILLIS)) {
             poster.start();
 
-            inbox.put(message(1), new MemberId(1));
+            inbox.put(new Envelope(new MemberId(1), 0, message(1)));
 
             await().atMost(LIMIT).until(poster::isIdle);
             assertThat(posts.get())

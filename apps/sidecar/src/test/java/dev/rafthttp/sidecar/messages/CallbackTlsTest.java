@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.TestCa;
@@ -50,7 +51,10 @@ class CallbackTlsTest {
         URI url = URI.create("https://127.0.0.1:" + node.getAddress().getPort() + "/take");
         try (CallbackPoster poster = new CallbackPoster(url, Optional.of(token), Optional.of(trusted), inbox)) {
             poster.start();
-            inbox.put(Message.newBuilder().setType(MessageType.MsgAppResp).build(), new MemberId(1));
+            inbox.put(new Envelope(
+                    new MemberId(1),
+                    0,
+                    Message.newBuilder().setType(MessageType.MsgAppResp).build()));
 
             await().atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThat(received).contains("Bearer secret false", "Bearer secret true"));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
@@ -45,7 +46,7 @@ class NodeInboxTest {
         }
 
         void send(int size) {
-            last = inbox.put(message(peer, sent++, size), peer);
+            last = inbox.put(new Envelope(peer, 0, message(peer, sent++, size)));
         }
 
         /** Sends at most so many messages. */
@@ -82,8 +83,8 @@ class NodeInboxTest {
             }
 
             @Override
-            public void add(Message message) {
-                taken.add(message);
+            public void add(Envelope envelope) {
+                taken.add(envelope.message());
             }
         });
         return taken;
@@ -131,7 +132,7 @@ class NodeInboxTest {
     @Test
     void shouldCountAForwardedMessageForThePeerThatSentIt() {
         for (int i = 0; i < MESSAGES; i++) {
-            inbox.put(message(other.peer, i, 1000), flood.peer);
+            inbox.put(new Envelope(flood.peer, 0, message(other.peer, i, 1000)));
         }
         take(1);
         other.send(10);
@@ -224,11 +225,12 @@ class NodeInboxTest {
     void shouldLetHeartbeatsOvertakeTheDataOfTheSamePeer(MessageType data) {
         long sent = 0;
         while (inbox.status().backpressured() == 0) {
-            inbox.put(
+            inbox.put(new Envelope(
+                    flood.peer,
+                    0,
                     message(flood.peer, sent++, 50_000).toBuilder()
                             .setType(data)
-                            .build(),
-                    flood.peer);
+                            .build()));
         }
         take(1);
         List<Message> heartbeats = LongStream.range(0, 10)
@@ -237,8 +239,9 @@ class NodeInboxTest {
                         .build())
                 .toList();
 
-        heartbeats.forEach(each ->
-                assertThat(inbox.put(each, flood.peer).toCompletableFuture()).isDone());
+        heartbeats.forEach(
+                each -> assertThat(inbox.put(new Envelope(flood.peer, 0, each)).toCompletableFuture())
+                        .isDone());
 
         assertThat(take(10_000)).startsWith(heartbeats.toArray(Message[]::new));
         assertThat(take(Integer.MAX_VALUE))

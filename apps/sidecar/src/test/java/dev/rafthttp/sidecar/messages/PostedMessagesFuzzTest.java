@@ -13,7 +13,6 @@ import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
@@ -45,11 +44,11 @@ public class PostedMessagesFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 20_000;
     private static final MemberId NODE = MemberId.parse("a");
     private static final MemberId PEER = MemberId.parse("b");
-    private static final List<Message> OFFERED = new ArrayList<>();
+    private static final List<Object> OFFERED = new ArrayList<>();
     private static final Outgoing OUTGOING = outgoing();
 
     /** How a body was answered, and what was sent until then. */
-    private record Outcome(int status, JsonObject responseBody, List<Message> sent) {
+    private record Outcome(int status, JsonObject responseBody, List<Object> sent) {
         /** Whether both say the same. An error may say more, the more of the body has arrived. */
         boolean isLike(Outcome other) {
             return sent.equals(other.sent)
@@ -144,7 +143,8 @@ public class PostedMessagesFuzzTest {
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
                 Path.of("no-such-folder"),
                 1);
-        StreamControl streams = Doing.as(StreamControl.class, (method, given) -> OFFERED.add((Message) given[0]));
+        StreamControl streams =
+                Doing.as(StreamControl.class, (method, given) -> method.equals("flush") || OFFERED.add(given[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
         return new Outgoing(NODE, peers, streams, events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
@@ -84,7 +85,7 @@ class ReadersTest {
 
     private void assertTheLastReaderGetsMessages() throws InterruptedException {
         assertThat(readers.isAttached()).isTrue();
-        inbox.put(message(1), new MemberId(1));
+        inbox.put(new Envelope(new MemberId(1), 0, message(1)));
         assertThat(inbox.size()).as("left waiting").isZero();
     }
 
@@ -172,7 +173,7 @@ class ReadersTest {
             gone.get(20, TimeUnit.SECONDS);
             assertThat(readers.isAttached()).as("race %d", race).isTrue();
 
-            inbox.put(message(race), new MemberId(1));
+            inbox.put(new Envelope(new MemberId(1), 0, message(race)));
 
             assertThat(inbox.size()).as("left waiting after race %d", race).isZero();
             older = newer;

@@ -46,10 +46,10 @@ class ReceivedSnapshotsTest {
     }
 
     private static void assertGoneWithOneDelete(ReceivedSnapshots snapshotStore) throws IOException {
-        assertThat(snapshotStore.path(TERM, INDEX)).exists();
-        assertThat(snapshotStore.delete(TERM, INDEX)).isTrue();
-        assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
-        assertThat(snapshotStore.delete(TERM, INDEX)).isFalse();
+        assertThat(snapshotStore.path(key(INDEX))).exists();
+        assertThat(snapshotStore.delete(key(INDEX))).isTrue();
+        assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
+        assertThat(snapshotStore.delete(key(INDEX))).isFalse();
     }
 
     @Test
@@ -58,7 +58,7 @@ class ReceivedSnapshotsTest {
         snapshotStore.receive(SNAPSHOT, snapshotData());
         snapshotStore.receive(SNAPSHOT, snapshotData());
 
-        assertThat(snapshotStore.delete(TERM, INDEX)).isTrue();
+        assertThat(snapshotStore.delete(key(INDEX))).isTrue();
 
         assertGoneWithOneDelete(snapshotStore);
     }
@@ -73,10 +73,10 @@ class ReceivedSnapshotsTest {
                 .isInstanceOf(SnapshotStoreException.class)
                 .hasMessage("member a has sent the snapshot of term 7 and index 1200 already");
 
-        assertThat(snapshotStore.path(TERM, INDEX)).hasSize(100);
+        assertThat(snapshotStore.path(key(INDEX))).hasSize(100);
         assertGoneWithOneDelete(snapshotStore);
         snapshotStore.receive(other, new ByteArrayInputStream(new byte[7]));
-        assertThat(snapshotStore.path(TERM, INDEX)).hasSize(7);
+        assertThat(snapshotStore.path(key(INDEX))).hasSize(7);
     }
 
     @Test
@@ -87,8 +87,8 @@ class ReceivedSnapshotsTest {
         snapshotStore.receive(
                 SNAPSHOT.toBuilder().setFrom(0xc).setTerm(8).build(), new ByteArrayInputStream(new byte[7]));
 
-        assertThat(snapshotStore.path(TERM, INDEX)).hasSize(7);
-        assertThat(snapshotStore.delete(TERM, INDEX)).isTrue();
+        assertThat(snapshotStore.path(key(INDEX))).hasSize(7);
+        assertThat(snapshotStore.delete(key(INDEX))).isTrue();
         assertGoneWithOneDelete(snapshotStore);
     }
 
@@ -100,7 +100,7 @@ class ReceivedSnapshotsTest {
         ReceivedSnapshots snapshotStore = snapshotStore(raft);
         assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, snapshotData()))
                 .isInstanceOf(AssertionError.class);
-        assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
+        assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
 
         raft.onProcess(message -> {});
         snapshotStore.receive(SNAPSHOT, snapshotData());
@@ -114,11 +114,11 @@ class ReceivedSnapshotsTest {
         raft.room().holdWhen(message -> true);
         ReceivedSnapshots snapshotStore = snapshotStore(raft);
         snapshotStore.receive(SNAPSHOT, snapshotData());
-        assertThat(snapshotStore.path(TERM, INDEX)).exists();
+        assertThat(snapshotStore.path(key(INDEX))).exists();
 
         raft.room().fail(new RejectedExecutionException("closing"));
 
-        assertThat(snapshotStore.path(TERM, INDEX)).doesNotExist();
+        assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
     }
 
     @Test
@@ -147,7 +147,7 @@ class ReceivedSnapshotsTest {
                 .hasMessageEndingWith("200 bytes from member a, and the last 150 bytes are kept for other members");
 
         snapshotStore.receive(snapshot(0xb, 3), snapshotData());
-        assertThat(snapshotStore.path(TERM, 3)).hasSize(100);
+        assertThat(snapshotStore.path(key(3))).hasSize(100);
     }
 
     @Test
@@ -163,7 +163,7 @@ class ReceivedSnapshotsTest {
 
     /** As an earlier run has left it. */
     private static void leave(ReceivedSnapshots snapshotStore, long index, Duration age) throws IOException {
-        Path file = Files.write(snapshotStore.path(TERM, index), new byte[100]);
+        Path file = Files.write(snapshotStore.path(key(index)), new byte[100]);
         Files.setLastModifiedTime(file, FileTime.from(Instant.now().minus(age)));
     }
 
@@ -220,5 +220,9 @@ class ReceivedSnapshotsTest {
         Message.Builder message = SNAPSHOT.toBuilder().setFrom(from);
         message.getSnapshotBuilder().getMetadataBuilder().setIndex(index);
         return message.build();
+    }
+
+    private static SnapshotKey key(long index) {
+        return new SnapshotKey(0, TERM, index);
     }
 }

@@ -97,7 +97,8 @@ class SnapshotsApiIT {
                 new ReceivedSnapshots(files, doing(RaftCallback.class)),
                 Duration.ofDays(1),
                 new SpoolFolder(files),
-                new SourceFolder(Optional.empty()));
+                new SourceFolder(Optional.empty()),
+                16);
         server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
         server.start();
     }

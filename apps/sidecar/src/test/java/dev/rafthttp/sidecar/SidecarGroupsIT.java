@@ -1,0 +1,288 @@
+package dev.rafthttp.sidecar;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import dev.rafthttp.sidecar.fixture.Sidecars;
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Many groups over one pair of sidecars. Replica 1 is on member a, and replica 2 on b. */
+class SidecarGroupsIT extends SidecarFixture {
+    private static final String FRAMES = "application/octet-stream";
+    private static final String JSON = "application/json";
+    private static final Message HEARTBEAT = Message.newBuilder()
+            .setType(MessageType.MsgHeartbeat)
+            .setFrom(1)
+            .setTo(2)
+            .setTerm(3)
+            .build();
+    private static final Message SNAPSHOT = HEARTBEAT.toBuilder()
+            .setType(MessageType.MsgSnap)
+            .setSnapshot(Snapshot.newBuilder()
+                    .setMetadata(SnapshotMetadata.newBuilder().setTerm(3).setIndex(9)))
+            .build();
+
+    @BeforeEach
+    void startBoth() {
+        aWithExperiments();
+        b(Optional.empty());
+        awaitStreams();
+        await().atMost(PATIENCE)
+                .until(() -> firstPeerOf(nodeA)
+                        .getAsJsonObject("lanes")
+                        .getAsJsonObject("msgapp")
+                        .get("attached")
+                        .getAsBoolean());
+    }
+
+    /** Written out, as the author of a node would from the page. */
+    private static byte[] frame(long group, Message message) {
+        return join(
+                utf8("ENVELOPE"),
+                ByteBuffer.allocate(16).putLong(group).putLong(0xb).array(),
+                Sidecars.frame(message));
+    }
+
+    private static byte[] join(byte[]... parts) {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        for (byte[] part : parts) {
+            all.writeBytes(part);
+        }
+        return all.toByteArray();
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static Envelope nextInGroup(DataInputStream in) throws IOException {
+        assertThat(in.readNBytes(8)).isEqualTo(utf8("ENVELOPE"));
+        long group = in.readLong();
+        assertThat(in.readLong()).isEqualTo(0xa);
+        return new Envelope(Sidecars.A, group, next(in));
+    }
+
+    private HttpResponse<String> postJson(String text) throws Exception {
+        return ask("POST", nodeA.resolve("/v1/messages"), JSON, utf8(text));
+    }
+
+    private BufferedReader events(URI node) throws Exception {
+        return lines(node.resolve("/v1/events"));
+    }
+
+    private static JsonObject nextEvent(BufferedReader events, String name) throws IOException {
+        String line = events.readLine();
+        while (!line.equals("event: " + name)) {
+            line = events.readLine();
+        }
+        return JsonParser.parseString(events.readLine().substring("data: ".length()))
+                .getAsJsonObject();
+    }
+
+    @Test
+    void shouldCarryGroupsInJsonBesideMessagesOfNone() throws Exception {
+        BufferedReader atB = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);
+
+        postJson(
+                "{\"group\":\"18446744073709551615\",\"member\":\"11\",\"type\":\"MsgVote\",\"from\":\"1\",\"to\":\"2\"}");
+        assertThat(atB.readLine())
+                .isEqualTo(
+                        "{\"group\":\"18446744073709551615\",\"member\":\"10\",\"type\":\"MsgVote\",\"to\":\"2\",\"from\":\"1\"}");
+        postJson("{\"group\":7,\"type\":\"MsgVote\",\"from\":\"10\",\"to\":\"11\"}");
+        assertThat(atB.readLine()).startsWith("{\"group\":\"7\",\"member\":\"10\",");
+        postJson("{\"group\":0,\"type\":\"MsgVote\",\"from\":\"10\",\"to\":\"11\"}");
+        assertThat(atB.readLine()).isEqualTo("{\"type\":\"MsgVote\",\"to\":\"11\",\"from\":\"10\"}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            "group":-1,"to":"11"            | 400 | expected a decimal number below 2^64
+            "group":"7","member":"b"        | 400 | expected a decimal number below 2^64
+            "group":"7"                     | 400 | addressed to nobody
+            "member":"11","to":"2"          | 400 | expected a group from 1
+            "group":"7","to":"2"            | 200 | member, or without it to, is 2
+            """)
+    void shouldSayWhatIsWrongWhenAnEnvelopeIs(String fields, int status, String text) throws Exception {
+        HttpResponse<String> response = postJson("{\"type\":\"MsgVote\"," + fields + "}");
+
+        assertThat(response.statusCode()).isEqualTo(status);
+        assertThat(response.body()).contains(text);
+    }
+
+    @Test
+    void shouldHoldARoundOfTenThousandHeartbeatsWhenTheNodeDoesNotRead() throws Exception {
+        byte[] round = join(LongStream.rangeClosed(1, 10_000)
+                .mapToObj(group -> frame(group, HEARTBEAT))
+                .toArray(byte[][]::new));
+
+        assertThat(json(post(round)).get("accepted").getAsInt()).isEqualTo(10_000);
+
+        await().atMost(PATIENCE).until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 10_000);
+        DataInputStream atB = read();
+        Set<Long> groups = new HashSet<>();
+        for (int i = 0; i < 10_000; i++) {
+            Envelope envelope = nextInGroup(atB);
+            assertThat(envelope.message()).isEqualTo(HEARTBEAT);
+            groups.add(envelope.group());
+        }
+        assertThat(groups).hasSize(10_000);
+    }
+
+    @Test
+    void shouldDropOnlyTheMessagesOfAGroupThatFloods() throws Exception {
+        BufferedReader events = events(nodeA);
+        Message append = HEARTBEAT.toBuilder().setType(MessageType.MsgApp).build();
+        byte[] large = frame(
+                7,
+                append.toBuilder()
+                        .setContext(ByteString.copyFrom(new byte[1 << 20]))
+                        .build());
+        while (json(post(large)).get("dropped").getAsInt() == 0) {
+            // The node of b does not read, so this fills all that the group may have on its way.
+        }
+
+        JsonObject event = nextEvent(events, "groups-dropped");
+        assertThat(event.get("peer").getAsString()).isEqualTo("b");
+        assertThat(event.get("reason").getAsString()).isEqualTo("queue_full");
+        assertThat(event.getAsJsonArray("groups"))
+                .extracting(JsonElement::getAsString)
+                .containsExactly("7");
+
+        long before = firstPeerOf(nodeB).get("received").getAsLong();
+        assertThat(json(post(join(frame(8, append), frame(9, HEARTBEAT))))
+                        .get("accepted")
+                        .getAsInt())
+                .isEqualTo(2);
+        await().atMost(PATIENCE).until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= before + 2);
+        DataInputStream atB = read();
+        Set<Long> groups = new HashSet<>();
+        while (groups.size() < 3) {
+            groups.add(nextInGroup(atB).group());
+        }
+        assertThat(groups).containsOnly(7L, 8L, 9L);
+    }
+
+    @Test
+    void shouldGiveEachGroupItsOwnDataWhenSnapshotsHaveTheSameTermAndIndex() throws Exception {
+        BufferedReader events = events(nodeA);
+        DataInputStream atB = read();
+        URI snapshots = nodeA.resolve("/v1/snapshots");
+
+        for (long group : new long[] {7, 8}) {
+            HttpResponse<String> posted =
+                    ask("POST", snapshots, FRAMES, join(frame(group, SNAPSHOT), utf8("of " + group)));
+            assertThat(json(posted).get("id").getAsString()).isEqualTo("b-" + group + "-3-9");
+            assertThat(nextInGroup(atB)).isEqualTo(new Envelope(Sidecars.A, group, SNAPSHOT));
+            assertThat(nextEvent(events, "snapshot-status").toString())
+                    .contains("\"peer\":\"b\",\"status\":\"finish\",\"group\":\"" + group + "\",\"replica\":\"2\"");
+        }
+        assertThat(get(nodeB.resolve("/v1/snapshots/3-9")).statusCode()).isEqualTo(404);
+        Message ofNone = SNAPSHOT.toBuilder().setFrom(0xa).setTo(0xb).build();
+        ask("POST", snapshots, FRAMES, join(Sidecars.frame(ofNone), utf8("of none")));
+        assertThat(next(atB)).isEqualTo(ofNone);
+
+        assertThat(json(get(nodeB.resolve("/v1/snapshots"))).getAsJsonArray("snapshots"))
+                .extracting(each -> each.getAsJsonObject().get("id").getAsString())
+                .containsExactly("3-9", "7-3-9", "8-3-9");
+        assertThat(get(nodeB.resolve("/v1/snapshots/7-3-9")).body()).isEqualTo("of 7");
+        assertThat(ask("DELETE", nodeB.resolve("/v1/snapshots/7-3-9"), FRAMES, new byte[0])
+                        .statusCode())
+                .isEqualTo(204);
+        assertThat(get(nodeB.resolve("/v1/snapshots/7-3-9")).statusCode()).isEqualTo(404);
+        assertThat(get(nodeB.resolve("/v1/snapshots/8-3-9")).body()).isEqualTo("of 8");
+        assertThat(get(nodeB.resolve("/v1/snapshots/3-9")).body()).isEqualTo("of none");
+    }
+
+    @Test
+    void shouldQueueTheSnapshotsOfManyGroupsWhenTheyWaitForTheirTurn() throws Exception {
+        Files.write(Files.createDirectories(folder.resolve("sources")).resolve("data"), new byte[32 << 10]);
+        URI rate = nodeA.resolve("/v1/snapshot-rate");
+        ask("PUT", rate, JSON, utf8("{\"bytesPerSecond\":32768}"));
+
+        for (int group = 1; group <= 40; group++) {
+            assertThat(ask("POST", nodeA.resolve("/v1/snapshots?file=data"), FRAMES, frame(group, SNAPSHOT))
+                            .statusCode())
+                    .isEqualTo(202);
+        }
+        ask("PUT", rate, JSON, utf8("{\"bytesPerSecond\":0}"));
+
+        await().atMost(PATIENCE)
+                .until(() -> json(get(nodeB.resolve("/v1/snapshots")))
+                                .getAsJsonArray("snapshots")
+                                .size()
+                        == 40);
+    }
+
+    @Test
+    void shouldTapAndDisturbOneGroupByItsMembers() throws Exception {
+        BufferedReader tap = lines(nodeA.resolve("/v1/tap?group=8&to=b"));
+        DataInputStream atB = read();
+        ask(
+                "PUT",
+                nodeA.resolve("/v1/faults"),
+                JSON,
+                utf8("{\"rules\":[{\"action\":\"drop\",\"group\":\"7\",\"from\":\"a\",\"to\":\"b\"}]}"));
+
+        post(join(frame(7, HEARTBEAT), frame(8, HEARTBEAT)));
+
+        assertThat(nextInGroup(atB).group()).isEqualTo(8);
+        assertThat(tap.readLine()).contains("a → b").endsWith("group 8  replicas 1 → 2");
+        assertThat(get(nodeA.resolve("/v1/faults")).body()).contains("\"group\": \"7\"", "\"applied\": 1");
+    }
+
+    @Test
+    void shouldFindTwoLeadersOnlyWithinAGroup() throws Exception {
+        Message ofAnother = HEARTBEAT.toBuilder().setFrom(5).build();
+
+        post(join(frame(7, HEARTBEAT), frame(8, ofAnother), frame(8, HEARTBEAT)));
+
+        assertThat(json(get(nodeA.resolve("/v1/safety"))).getAsJsonArray("violations"))
+                .extracting(each -> each.getAsJsonObject().get("group").getAsString())
+                .containsExactly("8");
+    }
+
+    @Test
+    void shouldCountGroupsInTheStatusAndNameNoneInMetrics() throws Exception {
+        post(join(
+                frame(7001, HEARTBEAT),
+                frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()),
+                frame(7002, HEARTBEAT)));
+
+        assertThat(json(get(nodeA.resolve("/v1/status")))
+                        .getAsJsonObject("raft")
+                        .get("groups")
+                        .toString())
+                .contains("\"led\":2");
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(get(nodeA.resolve("/metrics")).body())
+                        .containsPattern(
+                                "rafthttp_sent_messages_total\\{[^}]*lane=\"msgapp\"[^}]*type=\"MsgProp\"[^}]*} 1")
+                        .doesNotContain("group=\""));
+    }
+}
