@@ -33,6 +33,7 @@ class FaultPlanTest {
                         new FaultRule(
                                 Optional.of(new MemberId(0xa)),
                                 Optional.of(new MemberId(0xb)),
+                                Optional.empty(),
                                 Set.of("MsgApp", "MsgHeartbeat"),
                                 Optional.of(Lane.MESSAGE),
                                 0.5,
@@ -42,6 +43,7 @@ class FaultPlanTest {
                                 100_000,
                                 3),
                         new FaultRule(
+                                Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
                                 Set.of("MsgApp"),
