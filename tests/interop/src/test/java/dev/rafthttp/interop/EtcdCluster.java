@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class EtcdCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
+    /** Flags for members that must keep their leader while many processes start beside them. */
+    static final String[] PATIENT = {"--pre-vote", "--election-timeout=2500"};
+
     /** What members start with, unless they are told otherwise. */
     private final EtcdRelease release;
 

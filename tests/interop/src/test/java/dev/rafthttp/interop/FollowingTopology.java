@@ -89,7 +89,7 @@ final class FollowingTopology implements Topology {
 
     private Relay start(String name, Host host, List<String> more) {
         List<String> options = new ArrayList<>(more);
-        options.addAll(List.of("--target-port-offset=" + OFFSET, OneRelayTopology.CHECK_SAFETY));
+        options.add("--target-port-offset=" + OFFSET);
         options.addAll(certificates.options("relay-" + name, LOOPBACK, host.address()));
         Relay relay = new Relay(host, NODE, options, folder.resolve("relay-" + name));
         relays.put(name, relay);

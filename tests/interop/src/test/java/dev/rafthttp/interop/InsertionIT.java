@@ -33,7 +33,7 @@ class InsertionIT {
     @EnumSource(names = {"DIRECT_ON_ONE_HOST", "DIRECT_ON_HOSTS"})
     void shouldPassTheCheckAndLoseNothingWhenThePlanIsFollowed(Topology.Form form) throws IOException {
         AcknowledgedWrites written = new AcknowledgedWrites();
-        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder)) {
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder, EtcdCluster.PATIENT)) {
             Path list = Files.writeString(
                     folder.resolve("list.json"), cluster.etcdctl().run("member", "list", "-w", "json"));
             String plan = Jvm.rafthttp(List.of("insert", "plan")).stdin(list).check();
