@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.ChildProcess;
 import java.io.IOException;
-import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
+import dev.rafthttp.testkit.Command;
 
 /** Kubernetes' API server, controller manager and scheduler on one host. Its folder gets the file {@code token} for clients. */
 final class ControlPlane implements AutoCloseable {

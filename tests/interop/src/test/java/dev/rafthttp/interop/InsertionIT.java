@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import picocli.CommandLine.Command;
+import dev.rafthttp.testkit.Command;
 
 /** Does what {@code rafthttp insert plan} prints, line by line, while clients write. */
 @Tag("etcd")
