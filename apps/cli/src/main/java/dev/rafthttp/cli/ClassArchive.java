@@ -27,7 +27,7 @@ final class ClassArchive {
     /** By then the command has met its peers, and has loaded the classes for that. The property is for tests. */
     private static final Duration DELAY = Duration.ofSeconds(Long.getLong("rafthttp.cds.delay", 60));
 
-    /** Each installation and Java has one for each command, of about 35 MB. */
+    /** Each installation and Java has one for each command, of about 40 MB. */
     private static final int MAX_ARCHIVES = 6;
 
     private static final String SUFFIX = ".jsa";
@@ -101,7 +101,6 @@ final class ClassArchive {
 
     private static void dump(Path list, Path to) throws IOException, InterruptedException {
         ProcessBuilder command = new ProcessBuilder(
-                        "nice",
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xshare:dump",
                         "-Xlog:cds*=error",

@@ -155,6 +155,14 @@ class TapCommandTest {
     }
 
     @Test
+    void shouldNameTheOptionWhenNobodyListens() throws Exception {
+        Running status = run(new CountDownLatch(1), "status", "--node=" + FreeUrls.next(), "--log-level=error");
+
+        assertThat(status.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(status.errors()).contains("--node must be the --listen-node").doesNotContain("Exception");
+    }
+
+    @Test
     void shouldPrintWhatIsWrongWhenAskedForTheStatus() throws Exception {
         post();
 

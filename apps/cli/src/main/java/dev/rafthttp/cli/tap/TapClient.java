@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.Reader;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import org.eclipse.jetty.http.HttpHeader;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,13 @@ public final class TapClient implements AutoCloseable {
         } catch (JsonSyntaxException e) {
             throw new CannotRunException(node + ": " + NO_STATUS, e);
         } catch (IOException | JsonIOException e) {
+            if (e.getCause() instanceof ExecutionException failed
+                    && failed.getCause() instanceof SocketException refused) {
+                throw new CannotRunException(
+                        node + ": " + refused.getMessage()
+                                + "; --node must be the --listen-node of a running sidecar or relay",
+                        e);
+            }
             throw new CannotRunException(node + ": " + e.getMessage(), e);
         }
     }

@@ -82,7 +82,7 @@ public final class TapCommand implements Callable<Integer> {
             client.filter("to", id(TO, to, names));
             errors.throwIfAny();
             client.filter("type", type);
-            client.read(stop, json ? lines -> TapClient.copy(lines, out) : lines -> print(lines, names));
+            client.read(stop, lines -> print(lines, names));
             return 0;
         }
     }
@@ -102,7 +102,12 @@ public final class TapCommand implements Callable<Integer> {
     private void print(InputStream lines, MemberNames names) throws IOException {
         BufferedReader reader = new BufferedReader(new InputStreamReader(lines, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-            out.writeBytes((names.inLine(line) + "\n").getBytes(StandardCharsets.UTF_8));
+            out.writeBytes(((json ? line : names.inLine(line)) + "\n").getBytes(StandardCharsets.UTF_8));
+            if (out.checkError()) {
+                // Nobody reads any more, as after "| head".
+                stop.countDown();
+                return;
+            }
         }
     }
 }
