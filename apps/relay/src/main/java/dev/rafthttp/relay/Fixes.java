@@ -7,6 +7,7 @@ import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import java.net.URI;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -15,6 +16,10 @@ import java.util.stream.Collectors;
 final class Fixes {
     /** As in the pages. */
     private static final int FIRST_FRONTEND_PORT = 11_380;
+
+    private static final Comparator<ListedMember> BY_NAME = Comparator.comparing(
+                    (ListedMember member) -> member.name().orElse(""))
+            .thenComparing(ListedMember::id);
 
     private final RelayOptions options;
     private final DiscoveryOptions discovery;
@@ -65,14 +70,14 @@ final class Fixes {
         return "etcdctl member update " + listed.id() + " --peer-urls=" + url;
     }
 
-    /** The same on each relay that has the same list, and another one for each member. */
+    /** Another one for each member, and the same as in the plan for an insertion. */
     private URI unusedFrontend(ListedMember listed, Collection<ListedMember> all) {
         Set<Integer> used = all.stream()
                 .flatMap(member -> member.peerUrls().stream())
                 .map(url -> UrlHost.of(url).port())
                 .collect(Collectors.toSet());
         long rank = all.stream()
-                .filter(member -> member.id().compareTo(listed.id()) < 0)
+                .filter(member -> BY_NAME.compare(member, listed) < 0)
                 .count();
         int port = FIRST_FRONTEND_PORT + (int) rank;
         while (used.contains(port)) {

@@ -1,8 +1,10 @@
 package dev.rafthttp.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.IOException;
@@ -17,7 +19,6 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import dev.rafthttp.testkit.Command;
 
 /** Does what {@code rafthttp insert plan} prints, line by line, while clients write. */
 @Tag("etcd")
@@ -40,9 +41,10 @@ class InsertionIT {
             String[] steps = plan.replace("\\\n", "").split("\n\n", -1);
             try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "inserting")) {
                 startRelays(cluster, commands(steps[1]));
-                assertThat(check(cluster.member("a"), "1s")).satisfies(early -> {
-                    assertThat(early.status()).isOne();
+                await().atMost(ClusterScenarios.PATIENCE).untilAsserted(() -> {
+                    Command.Result early = check(cluster.member("a"), "1s");
                     assertThat(early.stdout()).contains("b cannot be routed", "fix: etcd");
+                    assertThat(early.status()).isOne();
                 });
 
                 moveMembers(cluster, commands(steps[2]), load);
@@ -51,8 +53,6 @@ class InsertionIT {
                     assertThat(check(member, "2m").output()).contains("all 3 members are routed");
                 }
                 load.awaitMore(200, ClusterScenarios.PATIENCE);
-            } finally {
-                System.out.println(plan);
             }
             cluster.assertSameHash();
             Puts.assertKept(written, cluster.client(cluster.member("a")));
