@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import dev.rafthttp.testkit.Command;
 
 /** Kubernetes' API server, controller manager and scheduler on one host. Its folder gets the file {@code token} for clients. */
 final class ControlPlane implements AutoCloseable {

@@ -101,6 +101,9 @@ class RaftOnTheWireIT {
                         });
                 delays.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - firstSeen.get(view)));
                 relays.forEach(relay -> assertElection(relay, view));
+                polling("one outage at each relay")
+                        .untilAsserted(
+                                () -> cluster.topology().relays().forEach(relay -> assertOnlyOutage(relay, oldId)));
 
                 old.restart();
                 cluster.awaitHealthy();
@@ -109,6 +112,15 @@ class RaftOnTheWireIT {
                     "%s: equal to etcdctl after at most %d ms, in %d kills: %s%n",
                     form, Collections.max(delays), KILLS, delays);
         }
+    }
+
+    private static void assertOnlyOutage(Relay relay, String member) {
+        JsonObject raft = raft(relay);
+        assertThat(raft.get("unreachable").toString()).isEqualTo("[\"" + member + "\"]");
+        assertThat(objects(raft, "outages"))
+                .filteredOn(outage -> !outage.has("ended"))
+                .extracting(outage -> outage.get("member").getAsString())
+                .containsExactly(member);
     }
 
     private static void assertElection(Relay relay, View view) {
