@@ -146,7 +146,8 @@ final class Links {
                 down.stream().filter(link -> link.hasFailedDial).findFirst().orElse(down.get(0));
         return new Outages.Loss(
                 down.stream().map(link -> link.from).toList(),
-                isTotal && down.stream().anyMatch(link -> link.hasBeenUp),
+                isTotal,
+                down.stream().anyMatch(link -> link.hasBeenUp),
                 telling.failure);
     }
 

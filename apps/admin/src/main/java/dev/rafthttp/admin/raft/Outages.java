@@ -34,12 +34,19 @@ final class Outages {
     /**
      * Links to a member are down.
      *
-     * @param isCertain whether all are, and the member was reachable before
+     * @param isTotal whether all are
+     * @param wasUp whether any of them has ever been up
      */
     record Loss(
             List<MemberId> from,
-            boolean isCertain,
-            @Nullable String reason) {}
+            boolean isTotal,
+            boolean wasUp,
+            @Nullable String reason) {
+
+        boolean isCertain() {
+            return isTotal && wasUp;
+        }
+    }
 
     private static final class Outage {
         private final MemberId member;
@@ -50,6 +57,7 @@ final class Outages {
         private long endedAt;
         private int interruptions = 1;
         private boolean isCertain;
+        private boolean wasUp;
         private @Nullable String reason;
 
         Outage(MemberId member, long now) {
@@ -82,6 +90,7 @@ final class Outages {
             if (loss.isCertain() || (!outage.isCertain && outage.from.size() < ObservedGroup.MAX_MEMBERS)) {
                 outage.from.addAll(loss.from());
             }
+            outage.wasUp |= loss.wasUp();
             outage.reason = loss.reason() == null ? outage.reason : loss.reason();
         });
     }
@@ -103,7 +112,8 @@ final class Outages {
         open.remove(outage.member);
         // It has turned out that the other ends were lost, and not this member.
         boolean wasBlamedWrongly = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
-        if (outage.isShown(now) && !wasBlamedWrongly) {
+        // The wait for a first connection is shown only while it lasts.
+        if (outage.wasUp && outage.isShown(now) && !wasBlamedWrongly) {
             outage.ended = Instant.now();
             outage.endedAt = now;
             past.addFirst(outage);

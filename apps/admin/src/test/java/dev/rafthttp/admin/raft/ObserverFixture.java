@@ -45,7 +45,7 @@ abstract class ObserverFixture {
         return made;
     }
 
-    private static PeerStatus status(MemberId peer) {
+    static PeerStatus status(MemberId peer) {
         return new PeerStatus(
                 peer,
                 List.of(),

@@ -7,6 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.admin.raft.RaftStatus.Outage;
 import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import java.io.EOFException;
 import java.util.List;
@@ -49,6 +50,18 @@ class OutagesTest extends ObserverFixture {
 
         links.get(List.of(B, C)).streamClosed(StreamType.MESSAGE, Direction.INBOUND, new EOFException());
         assertThat(observer.status().unreachable()).containsExactly(C);
+    }
+
+    @Test
+    void shouldKeepNoOutageWhenAMemberConnectsForTheFirstTime() {
+        MemberId added = new MemberId(0xd);
+        PeerListener link = observer.linksOf(A).forPeer(added);
+        link.started(() -> status(added));
+        pass(10_000);
+        assertThat(observer.status().outages()).extracting(Outage::member).containsExactly(added);
+
+        link.active(true);
+        assertThat(observer.status().outages()).isEmpty();
     }
 
     @Test
