@@ -111,7 +111,8 @@ paths:
       summary: Read events, as server-sent events.
       description: |
         The first event is `run`, with an ID of this run of the sidecar. `unreachable` and `snapshot-status` are for Raft's
-        ReportUnreachable and ReportSnapshot. The other events are `peer-active`, `peer-inactive`, `peer-slow`,
+        ReportUnreachable and ReportSnapshot, and `groups-dropped` is ReportUnreachable for single groups.
+        The other events are `peer-active`, `peer-inactive`, `peer-slow`,
         `peer-recovered`, `member-removed`, `message-dropped`, `snapshot-progress`, `snapshot-receiving`, `safety-violation`, and `missed`, with the number of events
         that are no longer kept.
       parameters:
@@ -308,7 +309,7 @@ paths:
   /v1/snapshots:
     get:
       operationId: listSnapshots
-      summary: List the snapshot data that is stored, by term and then by index.
+      summary: List the snapshot data that is stored, by group, term and index.
       responses:
         "200":
           description: The data that came from peers, and that the node has not deleted.
@@ -339,7 +340,8 @@ paths:
       summary: Send a snapshot with its data to a peer.
       description: |
         The body is one frame with a message of type MsgSnap, and then the snapshot data, up to the end. The sidecar spools it
-        if it fits, and otherwise reads it as fast as the peer takes it. The ID is `PEER-TERM-INDEX`. `snapshot-progress` events
+        if it fits, and otherwise reads it as fast as the peer takes it. The ID is `PEER-TERM-INDEX`, or in a group
+        `PEER-GROUP-TERM-INDEX`. `snapshot-progress` events
         report the progress, once per second, and the end.
       parameters:
         - name: file
@@ -396,8 +398,8 @@ paths:
                     type: string
         "503":
           description: |
-            8 snapshots are being sent already, the sidecar is closing, or the message exceeds the memory limit. The rest of the
-            body was not read.
+            Too many snapshots are being sent already (8 of no group; of groups by default 512 posted ones and 1,024 files), the
+            sidecar is closing, or the message exceeds the memory limit. The rest of the body was not read.
           headers:
             Retry-After:
               description: Seconds.
@@ -516,6 +518,116 @@ paths:
           $ref: "#/components/responses/Error"
         "405":
           $ref: "#/components/responses/NotAllowed"
+  /v1/snapshots/{group}-{term}-{index}:
+    parameters:
+      - name: group
+        in: path
+        required: true
+        schema:
+          $ref: "#/components/schemas/Group"
+      - name: term
+        in: path
+        required: true
+        schema:
+          $ref: "#/components/schemas/Decimal"
+      - name: index
+        in: path
+        required: true
+        schema:
+          $ref: "#/components/schemas/Decimal"
+    get:
+      operationId: getGroupSnapshotData
+      summary: Get the snapshot data of a MsgSnap that was received in a group, by the term and index in its metadata.
+      description: As for a snapshot of no group.
+      parameters:
+        - $ref: "#/components/parameters/Range"
+        - name: If-Range
+          in: header
+          description: Answer with the range only if the snapshot data has this `ETag`, otherwise with the whole.
+          schema:
+            type: string
+        - name: If-None-Match
+          in: header
+          description: Answer 304 if the snapshot data has one of these `ETag`s.
+          schema:
+            type: string
+        - $ref: "#/components/parameters/IfModifiedSince"
+        - $ref: "#/components/parameters/IfUnmodifiedSince"
+      responses:
+        "200":
+          $ref: "#/components/responses/SnapshotData"
+        "206":
+          $ref: "#/components/responses/Range"
+        "304":
+          $ref: "#/components/responses/NoBody"
+        "400":
+          $ref: "#/components/responses/Error"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/Error"
+        "405":
+          $ref: "#/components/responses/NotAllowed"
+        "412":
+          $ref: "#/components/responses/Error"
+        "416":
+          description: The range is outside of the snapshot data.
+          headers:
+            Content-Range:
+              required: true
+              schema:
+                type: string
+                examples: ["bytes */100000"]
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Error"
+    head:
+      operationId: headGroupSnapshotData
+      summary: The response of GET, without the body.
+      parameters:
+        - $ref: "#/components/parameters/Range"
+        - $ref: "#/components/parameters/IfModifiedSince"
+        - $ref: "#/components/parameters/IfUnmodifiedSince"
+      responses:
+        "200":
+          $ref: "#/components/responses/NoBody"
+        "206":
+          $ref: "#/components/responses/NoBody"
+        "304":
+          $ref: "#/components/responses/NoBody"
+        "400":
+          $ref: "#/components/responses/NoBody"
+        "401":
+          $ref: "#/components/responses/NoBody"
+        "403":
+          $ref: "#/components/responses/NoBody"
+        "404":
+          $ref: "#/components/responses/NoBody"
+        "405":
+          $ref: "#/components/responses/NoBody"
+        "412":
+          $ref: "#/components/responses/NoBody"
+        "416":
+          $ref: "#/components/responses/NoBody"
+    delete:
+      operationId: deleteGroupSnapshotData
+      summary: Delete the snapshot data of a group. Data that arrived several times must be deleted as often.
+      responses:
+        "204":
+          description: The snapshot data is deleted.
+        "400":
+          $ref: "#/components/responses/Error"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/Error"
+        "405":
+          $ref: "#/components/responses/NotAllowed"
   /v1/snapshot-rate:
     get:
       operationId: snapshotRate
@@ -575,6 +687,11 @@ paths:
         in: query
         schema:
           $ref: "#/components/schemas/Id"
+      - name: group
+        in: query
+        description: 0 for the messages of no group.
+        schema:
+          $ref: "#/components/schemas/Decimal"
       - name: type
         in: query
         schema:
@@ -1145,11 +1262,18 @@ components:
       type: string
       format: uint64
       pattern: "^(0|[1-9][0-9]{0,19})$"
+    Group:
+      description: One of many Raft groups, decimal and below 2^64. As a field, it is absent for what belongs to no group.
+      type: string
+      format: positive-uint64
+      pattern: "^[1-9][0-9]{0,19}$"
     Count:
       type: integer
       minimum: 0
     Frames:
-      description: Frames. Each is a big-endian u64 length, and that many bytes of raftpb.Message.
+      description: |
+        Frames. Each is a big-endian u64 length, and that many bytes of raftpb.Message. In a group there is a header before the
+        length: the 8 bytes `ENVELOPE`, a u64 group and a u64 member, which mean what they do in `Message`.
       type: string
       format: binary
     Message:
@@ -1159,6 +1283,12 @@ components:
       type: object
       additionalProperties: false
       properties:
+        group:
+          description: One of many Raft groups, in which `from` and `to` are replica IDs. Absent or 0 for none.
+          $ref: "#/components/schemas/Uint64"
+        member:
+          description: In a group, the member that it goes to (absent or 0 for `to`), or that has sent it.
+          $ref: "#/components/schemas/Uint64"
         type:
           description: The name, or the number if there is no name.
           anyOf:
@@ -1194,6 +1324,8 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Message"
+            not:
+              anyOf: [{required: [group]}, {required: [member]}]
         unknownFields:
           $ref: "#/components/schemas/UnknownFields"
     MessageType:
@@ -1346,7 +1478,7 @@ components:
       properties:
         id:
           type: string
-          pattern: "^[0-9a-f]{1,16}-[0-9]{1,20}-[0-9]{1,20}$"
+          pattern: "^[0-9a-f]{1,16}(-[0-9]{1,20}){2,3}$"
     Peer:
       type: object
       required: [id, urls, dialect]
@@ -1420,8 +1552,10 @@ components:
             additionalProperties: false
             properties:
               id:
-                description: "`TERM-INDEX`, as in the path of the data."
+                description: "`TERM-INDEX` or `GROUP-TERM-INDEX`, as in the path of the data."
                 type: string
+              group:
+                $ref: "#/components/schemas/Group"
               term:
                 description: Unsigned and decimal, as in a message.
                 type: string
@@ -1453,7 +1587,7 @@ components:
           items:
             $ref: "#/components/schemas/FaultRule"
     FaultRule:
-      description: Without `from`, `to`, `types` and `lane`, the rule is for all messages.
+      description: Without `from`, `to`, `group`, `types` and `lane`, the rule is for all messages.
       type: object
       required: [action]
       additionalProperties: false
@@ -1462,6 +1596,9 @@ components:
           $ref: "#/components/schemas/Id"
         to:
           $ref: "#/components/schemas/Id"
+        group:
+          description: 0 for the messages of no group.
+          $ref: "#/components/schemas/Decimal"
         types:
           type: array
           items:
@@ -1490,6 +1627,9 @@ components:
           $ref: "#/components/schemas/Id"
         to:
           $ref: "#/components/schemas/Id"
+        group:
+          description: 0 for the messages of no group.
+          $ref: "#/components/schemas/Decimal"
         types:
           type: array
           items:
@@ -1565,6 +1705,8 @@ components:
       properties:
         property:
           $ref: "#/components/schemas/SafetyProperty"
+        group:
+          $ref: "#/components/schemas/Group"
         description:
           type: string
         first:
@@ -1658,11 +1800,31 @@ components:
               description: The type of the last such message. A type without a name is `type` and its number.
               type: string
             from:
-              description: The `from` of that message; 0 if it has none.
+              description: The `from` of that message; 0 if it has none. In a group, this member.
               type: string
             to:
-              description: The `to` of that message; 0 if it has none.
+              description: The `to` of that message; 0 if it has none. In a group, the member.
               type: string
+            group:
+              $ref: "#/components/schemas/Group"
+            time:
+              $ref: "#/components/schemas/Time"
+        - title: groups-dropped
+          type: object
+          required: [peer, reason, groups, time]
+          additionalProperties: false
+          properties:
+            peer:
+              $ref: "#/components/schemas/Id"
+            reason:
+              description: Such as `queue_full`, `too_large` or `groups_unsupported`.
+              type: string
+            groups:
+              description: Those that have lost messages since the previous event of this peer and reason.
+              type: array
+              maxItems: 256
+              items:
+                $ref: "#/components/schemas/Group"
             time:
               $ref: "#/components/schemas/Time"
         - title: snapshot-status
@@ -1674,6 +1836,11 @@ components:
               $ref: "#/components/schemas/Id"
             status:
               enum: [finish, failure]
+            group:
+              $ref: "#/components/schemas/Group"
+            replica:
+              description: In a group, the `to` of the MsgSnap.
+              $ref: "#/components/schemas/Decimal"
             time:
               $ref: "#/components/schemas/Time"
         - title: snapshot-progress
@@ -1687,6 +1854,8 @@ components:
               $ref: "#/components/schemas/Id"
             state:
               enum: [sending, finished, failed]
+            group:
+              $ref: "#/components/schemas/Group"
             bytes:
               description: How much of the snapshot data the peer has stored.
               allOf:
@@ -1725,6 +1894,8 @@ components:
               type: string
             peer:
               $ref: "#/components/schemas/Id"
+            group:
+              $ref: "#/components/schemas/Group"
             bytes:
               $ref: "#/components/schemas/Count"
             totalBytes:
@@ -1767,6 +1938,8 @@ components:
           properties:
             property:
               $ref: "#/components/schemas/SafetyProperty"
+            group:
+              $ref: "#/components/schemas/Group"
             description:
               type: string
             first:
@@ -1792,6 +1965,14 @@ components:
               type: string
             bytes:
               $ref: "#/components/schemas/Count"
+            group:
+              $ref: "#/components/schemas/Group"
+            from:
+              description: In a group, the member that sends.
+              $ref: "#/components/schemas/Id"
+            to:
+              description: In a group, the member that receives.
+              $ref: "#/components/schemas/Id"
             message:
               $ref: "#/components/schemas/Message"
         - type: object
@@ -2111,9 +2292,12 @@ components:
     RaftGroups:
       description: A summary of all groups. Absent while no group other than 0 is known.
       type: object
-      required: [states, untrackedMessages, leaders, withoutLeader, mostLag]
+      required: [count, states, untrackedMessages, leaders, withoutLeader, mostLag, busiest]
       additionalProperties: false
       properties:
+        count:
+          description: How many groups have had a message in the last five minutes.
+          $ref: "#/components/schemas/Count"
         states:
           description: How many groups are `led`, `quiet` and `leaderless`.
           type: object
@@ -2137,6 +2321,24 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/RaftLag"
+        busiest:
+          description: The 10 with the most bytes in appends, heartbeats, votes and their responses, over the last 5 to 10 s.
+          type: array
+          items:
+            $ref: "#/components/schemas/RaftBusy"
+    RaftBusy:
+      description: The traffic of a group, in both directions.
+      type: object
+      required: [group, bytesPerSecond, messagesPerSecond]
+      additionalProperties: false
+      properties:
+        group:
+          $ref: "#/components/schemas/Group"
+        bytesPerSecond:
+          $ref: "#/components/schemas/Count"
+        messagesPerSecond:
+          type: number
+          minimum: 0
     RaftLeaderless:
       description: A group without a leader.
       type: object
@@ -2259,6 +2461,8 @@ components:
         direction:
           description: To or from the peer.
           enum: [to, from]
+        group:
+          $ref: "#/components/schemas/Group"
         term:
           $ref: "#/components/schemas/Decimal"
         index:

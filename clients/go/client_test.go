@@ -142,7 +142,7 @@ func TestTheRateOfSnapshotsIsSetAndTheirProgressIsTold(t *testing.T) {
 		`"bytesPerSecond":10,"remainingSeconds":1.5,"retries":{"damaged":2},"lastError":"a bit"}` + "\n\n"
 	sidecar.events <- "event: snapshot-progress\ndata: " + `{"id":"b-7-9","peer":"b","state":"failed","bytes":5,"error":"full"}` + "\n\n"
 	expect(t, told, "{false 11 0 b-7-9 resuming 5 20 10 1.5s map[damaged:2] a bit}")
-	expect(t, told, "{true 11 b-7-9 failed 5 0 0 0s map[] full}")
+	expect(t, told, "{true 11 0 b-7-9 failed 5 0 0 0s map[] full}")
 }
 
 func TestPeersAreSetAgainWhenTheSidecarWasStartedAgain(t *testing.T) {

@@ -178,6 +178,13 @@ func (p *fakeSidecar) read(body io.Reader, into chan string) {
 		if binary.Read(body, binary.BigEndian, &length) != nil {
 			return
 		}
+		if length == envelopeMarker {
+			var header struct{ Group, Member uint64 }
+			if binary.Read(body, binary.BigEndian, &header) == nil {
+				into <- fmt.Sprint("group ", header.Group, " member ", header.Member)
+			}
+			continue
+		}
 		data := make([]byte, length)
 		if _, err := io.ReadFull(body, data); err != nil {
 			return

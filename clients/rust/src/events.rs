@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::inbox::SnapshotMode;
 use crate::links::{LONGEST_PAUSE, Link, Links};
-use crate::{Error, SnapshotProgress, Stop};
+use crate::{Address, Error, SnapshotProgress, Stop};
 
 /// What is remembered from one request of events to the next.
 #[derive(Default)]
@@ -53,11 +53,19 @@ impl Links {
             "snapshot-status" => {
                 let is_received = data["status"] == "finish";
                 let status = if is_received { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
-                self.inbox.snapshot_ended(id(data, "peer")?, status);
+                let (member, group) = (id(data, "peer")?, decimal(&data["group"])?);
+                let replica = if group == 0 { member } else { decimal(&data["replica"])? };
+                self.inbox.snapshot_ended(Address { member, group, replica }, status);
+            }
+            "groups-dropped" => {
+                for group in data["groups"].as_array().into_iter().flatten() {
+                    self.inbox.group_dropped(id(data, "peer")?, decimal(group)?);
+                }
             }
             "snapshot-progress" | "snapshot-receiving" => {
                 if let Some(listener) = &self.config.snapshot_progress {
-                    drop(listener.try_send(SnapshotProgress::of(name == "snapshot-progress", id(data, "peer")?, data)));
+                    let (peer, group) = (id(data, "peer")?, decimal(&data["group"])?);
+                    drop(listener.try_send(SnapshotProgress::of(name == "snapshot-progress", peer, group, data)));
                 }
             }
             // The end of a snapshot may be among the events that are no longer kept.
@@ -152,4 +160,12 @@ fn text<'a>(data: &'a Value, name: &str) -> &'a str {
 fn id(data: &Value, name: &str) -> Result<u64, Error> {
     u64::from_str_radix(text(data, name), 16)
         .map_err(|_| io::Error::other(format!("the sidecar sent {data}: expected an ID as {name}")).into())
+}
+
+/// A group's or replica's ID as the sidecar writes it; 0 if there is none.
+fn decimal(id: &Value) -> Result<u64, Error> {
+    id.as_str()
+        .unwrap_or("0")
+        .parse()
+        .map_err(|_| io::Error::other(format!("the sidecar sent {id}: expected a decimal ID")).into())
 }

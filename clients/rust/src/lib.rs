@@ -34,12 +34,15 @@
 //!     }
 //! }
 //! ```
+//!
+//! A node with many groups uses [`Client::send_groups`] and [`Client::take_arrivals`] instead.
 #![warn(missing_docs)]
 
 mod api;
 mod events;
 #[cfg(all(test, unix))]
 mod fake_sidecar;
+mod groups;
 mod inbox;
 mod links;
 mod outbox;
@@ -48,16 +51,17 @@ mod snapshot;
 mod tests;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::SyncSender;
+use std::sync::{Arc, Once};
 use std::{io, thread};
 
 use raft::eraftpb::Message;
 use raft::{INVALID_ID, RawNode, Storage};
-use slog::{Logger, debug};
+use slog::{Logger, debug, warn};
 use tokio::runtime::{Builder, Handle};
 
+pub use crate::groups::{Address, Arrivals, Envelope};
 use crate::links::Links;
 pub use crate::snapshot::SnapshotProgress;
 
@@ -152,6 +156,7 @@ pub enum Stop {
 pub struct Client {
     links: Arc<Links>,
     runtime: Handle,
+    group_warning: Once,
 }
 
 impl Client {
@@ -161,7 +166,7 @@ impl Client {
     pub fn start(config: Config, wake: impl Fn() + Send + Sync + 'static) -> Result<Client, Error> {
         let links = Arc::new(Links::new(config, Box::new(wake))?);
         let runtime = Builder::new_current_thread().enable_all().build()?;
-        let client = Client { links: links.clone(), runtime: runtime.handle().clone() };
+        let client = Client { links: links.clone(), runtime: runtime.handle().clone(), group_warning: Once::new() };
         thread::Builder::new().name("rafthttp-sidecar".into()).spawn(move || runtime.block_on(links.run()))?;
         Ok(client)
     }
@@ -171,7 +176,7 @@ impl Client {
     /// Messages are dropped if there is no connection to the sidecar now, or if 4,096 messages or 64 MiB wait for it. The node is
     /// told of what is lost when it next calls [`deliver`](Client::deliver).
     pub fn send(&self, messages: Vec<Message>) {
-        self.links.send(messages);
+        self.links.send(messages.into_iter().map(|message| Envelope { group: 0, member: 0, message }));
     }
 
     /// Gives the node what has arrived for it: messages in their order, and reports of what was lost.
@@ -183,11 +188,20 @@ impl Client {
         for peer in arrived.unreachable {
             node.report_unreachable(peer);
         }
-        for (peer, status) in arrived.snapshots {
-            node.report_snapshot(peer, status);
+        for (to, status) in arrived.snapshots.into_iter().filter(|(to, _)| to.group == 0) {
+            node.report_snapshot(to.member, status);
         }
-        for message in arrived.messages {
-            self.step(node, message);
+        for Envelope { group, member, message } in arrived.messages {
+            if group == 0 {
+                self.step(node, message);
+            } else {
+                self.group_warning.call_once(|| {
+                    warn!(
+                        self.links.log,
+                        "member {member:x} sends group {group}, which is dropped: expected take_arrivals"
+                    );
+                });
+            }
         }
         if node.raft.leader_id != INVALID_ID {
             for proposal in self.links.inbox.take_proposals() {

@@ -1,5 +1,6 @@
 //! The long requests to the sidecar for messages, and what all of them share.
 
+use std::collections::HashMap;
 use std::convert::Infallible;
 use std::future::pending;
 use std::io;
@@ -12,14 +13,14 @@ use hyper::Method;
 use protobuf::Message as _;
 use raft::eraftpb::Message;
 use slog::{Logger, error, info, o, warn};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::sleep;
 
 use crate::api::Api;
 use crate::events::Heard;
 use crate::inbox::{Inbox, SnapshotMode};
-use crate::outbox::{Letter, Outgoing, Queue};
-use crate::{Config, Error};
+use crate::outbox::{ENVELOPE, Letter, Outgoing, Queue};
+use crate::{Config, Envelope, Error};
 
 const MESSAGES: &str = "/v1/messages";
 /// The largest message that a sidecar can have.
@@ -36,6 +37,8 @@ pub(crate) struct Links {
     pub inbox: Arc<Inbox>,
     /// Told when the client is dropped, or the node has to stop.
     pub closed: Notify,
+    /// For each member, the turns of the snapshots that are posted to it.
+    pub uploads: Mutex<HashMap<u64, Arc<Semaphore>>>,
     /// Whether events have begun.
     pub is_heard: watch::Sender<bool>,
     /// The peers as JSON, or nothing if none were set.
@@ -51,6 +54,7 @@ impl Links {
             config,
             inbox: Arc::new(Inbox::new(wake)),
             closed: Notify::new(),
+            uploads: Mutex::default(),
             is_heard: watch::Sender::default(),
             peers: watch::Sender::default(),
             queue: Mutex::default(),
@@ -118,23 +122,29 @@ impl Links {
         link.pause = LONGEST_PAUSE.min(2 * link.pause);
     }
 
-    pub fn send(&self, messages: Vec<Message>) {
+    pub fn send(&self, envelopes: impl IntoIterator<Item = Envelope>) {
         let queue = self.queue.lock().unwrap().clone();
-        for message in messages {
-            let mut letter = Letter::to(&message);
+        for Envelope { group, member, message } in envelopes {
+            let mut letter = Letter::to(member, group, &message);
             if letter.is_snapshot {
                 self.inbox.snapshot_began(letter.to, SnapshotMode::AsMessage);
+            }
+            if group != 0 && letter.to.member == 0 {
+                // The sidecar would end the request, which all groups share.
+                error!(self.log, "a message of group {group} has 0 as member and to: expected the ID of a member");
+                self.inbox.lost(&letter, false);
+                continue;
             }
             match message.write_to_bytes() {
                 Ok(bytes) => letter.message = bytes,
                 Err(reason) => {
-                    error!(self.log, "a message to {:x} cannot be written: {reason}", letter.to);
-                    self.inbox.lost(&letter);
+                    error!(self.log, "a message to {:x} cannot be written: {reason}", letter.to.member);
+                    self.inbox.lost(&letter, false);
                     continue;
                 }
             }
             if let Err(letter) = queue.offer(letter) {
-                self.inbox.lost(&letter);
+                self.inbox.lost(&letter, !queue.is_open());
             }
         }
     }
@@ -156,7 +166,12 @@ impl Links {
         let mut response = self.api.request(Method::GET, MESSAGES, &[], Empty::new()).await?;
         self.connected(link);
         loop {
-            let length = response.take(size_of::<u64>()).await?.get_u64();
+            let (mut group, mut member) = (0, None);
+            let mut length = response.take(size_of::<u64>()).await?.get_u64();
+            if length == ENVELOPE {
+                let mut header = response.take(3 * size_of::<u64>()).await?;
+                (group, member, length) = (header.get_u64(), Some(header.get_u64()), header.get_u64());
+            }
             if length > MAX_MESSAGE_BYTES {
                 let text = format!("a message of {length} bytes, above the limit of {MAX_MESSAGE_BYTES}");
                 return Err(io::Error::other(format!("the sidecar announces {text}")).into());
@@ -166,7 +181,7 @@ impl Links {
             message
                 .merge_from_bytes(&bytes)
                 .map_err(|reason| io::Error::other(format!("the sidecar sent what is no message: {reason}")))?;
-            self.inbox.arrive(message, bytes.len()).await;
+            self.inbox.arrive(Envelope { group, member: member.unwrap_or(message.from), message }, bytes.len()).await;
         }
     }
 }

@@ -1,6 +1,6 @@
 //! What waits for the sidecar, as the body of one long request.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::convert::Infallible;
 use std::mem;
 use std::pin::Pin;
@@ -11,6 +11,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use hyper::body::{Body, Frame};
 use raft::eraftpb::{Message, MessageType};
 
+use crate::Address;
 use crate::inbox::{Inbox, SnapshotMode};
 
 /// As much as the sidecar itself keeps for a peer, and far more than Raft has under way.
@@ -19,17 +20,39 @@ pub(crate) const MAX_BYTES: usize = 64 << 20;
 /// Small messages are written together.
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
+/// What a message counts beside its size, so that many small ones are bounded too.
+pub(crate) const MESSAGE_BYTES: usize = 256;
+/// What a group may write in one turn.
+const QUANTUM_BYTES: usize = 16 << 10;
+/// Stands where a frame's length would, if a group and a member come before that length.
+pub(crate) const ENVELOPE: u64 = u64::from_be_bytes(*b"ENVELOPE");
+
 pub(crate) struct Letter {
-    pub to: u64,
+    pub to: Address,
     pub is_snapshot: bool,
     pub message: Vec<u8>,
 }
 
 impl Letter {
     /// Without the bytes of the message.
-    pub fn to(message: &Message) -> Letter {
+    pub fn to(member: u64, group: u64, message: &Message) -> Letter {
         let is_snapshot = message.get_msg_type() == MessageType::MsgSnapshot;
-        Letter { to: message.to, is_snapshot, message: Vec::new() }
+        Letter { to: Address::new(member, group, message.to), is_snapshot, message: Vec::new() }
+    }
+
+    /// Appends its frame: a u64 length, big-endian, and the message; in a group with a header before them.
+    pub fn put(&self, out: &mut impl BufMut) {
+        if self.to.group != 0 {
+            out.put_u64(ENVELOPE);
+            out.put_u64(self.to.group);
+            out.put_u64(self.to.member);
+        }
+        out.put_u64(self.message.len() as u64);
+        out.put_slice(&self.message);
+    }
+
+    fn weight(&self) -> usize {
+        self.message.len() + MESSAGE_BYTES
     }
 }
 
@@ -40,21 +63,75 @@ pub(crate) struct Queue(Mutex<Waiting>);
 #[derive(Default)]
 struct Waiting {
     is_open: bool,
-    letters: VecDeque<Letter>,
+    /// The groups that have messages, and the order of their turns.
+    flows: HashMap<u64, Flow>,
+    turns: VecDeque<u64>,
     bytes: usize,
     reader: Option<Waker>,
 }
 
+/// The messages of one group.
+#[derive(Default)]
+struct Flow {
+    letters: VecDeque<Letter>,
+    bytes: usize,
+    deficit: usize,
+}
+
+impl Waiting {
+    /// A large letter fits if no other waits. A group may queue as many bytes as stay free, so a flood leaves half to the others.
+    fn has_capacity(&self, letter: &Letter) -> bool {
+        let (letters, bytes) = self.flows.get(&letter.to.group).map_or((0, 0), |own| (own.letters.len(), own.bytes));
+        let reserved = if letter.to.group == 0 { 0 } else { bytes };
+        self.turns.is_empty() || letters < MAX_MESSAGES && self.bytes + letter.weight() + reserved <= MAX_BYTES
+    }
+
+    fn push(&mut self, letter: Letter) {
+        let own = self.flows.entry(letter.to.group).or_default();
+        if own.letters.is_empty() {
+            own.deficit = QUANTUM_BYTES;
+            self.turns.push_back(letter.to.group);
+        }
+        own.bytes += letter.weight();
+        self.bytes += letter.weight();
+        own.letters.push_back(letter);
+    }
+
+    /// Groups take turns, by deficit round robin.
+    fn pop(&mut self) -> Option<Letter> {
+        loop {
+            let own = self.flows.get_mut(self.turns.front()?)?;
+            let weight = own.letters.front()?.weight();
+            if weight > own.deficit {
+                own.deficit += QUANTUM_BYTES;
+                self.turns.rotate_left(1);
+                continue;
+            }
+            let letter = own.letters.pop_front()?;
+            own.deficit -= weight;
+            own.bytes -= weight;
+            self.bytes -= weight;
+            if own.letters.is_empty() {
+                self.flows.remove(&letter.to.group);
+                self.turns.pop_front();
+            }
+            return Some(letter);
+        }
+    }
+}
+
 impl Queue {
-    /// Returns the letter if the queue is full. A large one is accepted if no other waits.
+    pub fn is_open(&self) -> bool {
+        self.0.lock().unwrap().is_open
+    }
+
+    /// Returns the letter if the queue is full or closed.
     pub fn offer(&self, letter: Letter) -> Result<(), Letter> {
         let mut waiting = self.0.lock().unwrap();
-        let is_full = waiting.letters.len() >= MAX_MESSAGES || waiting.bytes + letter.message.len() > MAX_BYTES;
-        if !waiting.is_open || is_full && !waiting.letters.is_empty() {
+        if !waiting.is_open || !waiting.has_capacity(&letter) {
             return Err(letter);
         }
-        waiting.bytes += letter.message.len();
-        waiting.letters.push_back(letter);
+        waiting.push(letter);
         let reader = waiting.reader.take();
         drop(waiting);
         if let Some(reader) = reader {
@@ -64,7 +141,7 @@ impl Queue {
     }
 }
 
-/// The body of `POST /v1/messages`: a u64 length, big-endian, before each message. It ends when its connection does.
+/// The body of `POST /v1/messages`. It ends when its connection does.
 pub(crate) struct Outgoing {
     queue: Arc<Queue>,
     written: BTreeSet<u64>,
@@ -87,12 +164,9 @@ impl Body for Outgoing {
         let mut waiting = queue.0.lock().unwrap();
         let mut chunk = BytesMut::new();
         while chunk.len() < CHUNK_BYTES {
-            let Some(letter) = waiting.letters.pop_front() else { break };
-            waiting.bytes -= letter.message.len();
-            chunk.reserve(size_of::<u64>() + letter.message.len());
-            chunk.put_u64(letter.message.len() as u64);
-            chunk.put_slice(&letter.message);
-            self.written.insert(letter.to);
+            let Some(letter) = waiting.pop() else { break };
+            letter.put(&mut chunk);
+            self.written.insert(letter.to.member);
         }
         if chunk.is_empty() {
             waiting.reader = Some(context.waker().clone());
@@ -105,13 +179,38 @@ impl Body for Outgoing {
 impl Drop for Outgoing {
     /// What was written may have been in a buffer when the connection broke.
     fn drop(&mut self) {
-        let Waiting { letters, .. } = mem::take(&mut *self.queue.0.lock().unwrap());
-        for letter in &letters {
-            self.inbox.lost(letter);
+        let Waiting { flows, .. } = mem::take(&mut *self.queue.0.lock().unwrap());
+        for letter in flows.values().flat_map(|flow| &flow.letters) {
+            self.inbox.lost(letter, true);
         }
         for &peer in &self.written {
             self.inbox.unreachable(peer);
         }
         self.inbox.snapshots_lost(&[SnapshotMode::AsMessage]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn letter(group: u64, bytes: usize) -> Letter {
+        Letter { to: Address::new(11, group, 3), is_snapshot: false, message: vec![0; bytes] }
+    }
+
+    #[test]
+    fn a_round_of_heartbeats_passes_a_group_that_floods() {
+        let mut waiting = Waiting::default();
+        while waiting.has_capacity(&letter(1, 1 << 20)) {
+            waiting.push(letter(1, 1 << 20));
+        }
+        assert!(waiting.bytes <= MAX_BYTES / 2 + (1 << 20));
+        for group in 2..10_002 {
+            assert!(waiting.has_capacity(&letter(group, 10)));
+            waiting.push(letter(group, 10));
+        }
+        for group in (2..10_002).chain([1]) {
+            assert_eq!(waiting.pop().unwrap().to.group, group);
+        }
     }
 }

@@ -7,9 +7,10 @@ use std::io::{self, Read};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::thread;
 use std::time::Duration;
 
-use bytes::{Buf, BufMut, Bytes};
+use bytes::{Buf, Bytes};
 use http_body_util::Empty;
 use hyper::Method;
 use hyper::body::{Body, Frame};
@@ -17,16 +18,20 @@ use protobuf::Message as _;
 use raft::SnapshotStatus;
 use raft::eraftpb::Message;
 use serde_json::{Value, json};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use crate::inbox::SnapshotMode;
 use crate::links::Links;
 use crate::outbox::{CHUNK_BYTES, Letter};
-use crate::{Client, Error};
+use crate::{Client, Envelope, Error};
 
 const SNAPSHOTS: &str = "/v1/snapshots";
 /// Enough that neither side waits for the other's thread.
 const CHUNKS: usize = 4;
+/// Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its limit of connections.
+const MAX_UPLOADS_TO_MEMBER: usize = 8;
+/// The sidecar's `Retry-After`.
+const BUSY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Pieces on their way between two threads. An empty one is the end. Without it, the other side has failed.
 type Chunk = io::Result<Bytes>;
@@ -39,7 +44,9 @@ pub struct SnapshotProgress {
     pub outbound: bool,
     /// The other end.
     pub peer: u64,
-    /// `PEER-TERM-INDEX`.
+    /// The group, or 0 for none.
+    pub group: u64,
+    /// `PEER-TERM-INDEX`, or `PEER-GROUP-TERM-INDEX`.
     pub id: String,
     /// `queued`, `resuming`, `transferring` or `completing`; at the end of an outbound one, `finished` or `failed`.
     pub state: String,
@@ -58,12 +65,13 @@ pub struct SnapshotProgress {
 }
 
 impl SnapshotProgress {
-    pub(crate) fn of(outbound: bool, peer: u64, data: &Value) -> SnapshotProgress {
+    pub(crate) fn of(outbound: bool, peer: u64, group: u64, data: &Value) -> SnapshotProgress {
         let text = |name: &str| data[name].as_str().map(String::from);
         let retries = data["retries"].as_object().into_iter().flatten();
         SnapshotProgress {
             outbound,
             peer,
+            group,
             id: text("id").unwrap_or_default(),
             state: text("phase").or_else(|| text("state")).unwrap_or_default(),
             bytes: data["bytes"].as_u64().unwrap_or_default(),
@@ -83,17 +91,35 @@ impl Client {
     /// node gets exactly one report of how the snapshot has ended. Do not call it on the node's thread, nor on one that runs
     /// asynchronous tasks.
     pub fn send_snapshot(&self, message: &Message, data: impl Read) -> Result<(), Error> {
-        self.post_snapshot(SNAPSHOTS.into(), message, data)
+        self.send_in_turn(Letter::to(0, 0, message), message, |frame| self.post(SNAPSHOTS.into(), frame, data))
+    }
+
+    /// As [`send_snapshot`](Client::send_snapshot), in a group.
+    ///
+    /// Any number of threads may call it: eight snapshots to a member are posted at a time, and the other calls wait in their order.
+    pub fn send_group_snapshot(&self, snapshot: &Envelope, data: impl Read) -> Result<(), Error> {
+        let letter = Letter::to(snapshot.member, snapshot.group, &snapshot.message);
+        self.send_in_turn(letter, &snapshot.message, |frame| self.post(SNAPSHOTS.into(), frame, data))
     }
 
     /// As [`send_snapshot`](Client::send_snapshot), with data that the sidecar reads from a file in its `--snapshot-source-dir`.
     ///
     /// The name has no folder. It returns when the sidecar has opened the file, which may then be deleted, but not changed.
     pub fn send_snapshot_file(&self, message: &Message, name: &str) -> Result<(), Error> {
-        let escape =
-            |byte: u8| if byte.is_ascii_alphanumeric() { char::from(byte).into() } else { format!("%{byte:02X}") };
-        let name: String = name.bytes().map(escape).collect();
-        self.post_snapshot(format!("{SNAPSHOTS}?file={name}"), message, io::empty())
+        self.send_in_turn(Letter::to(0, 0, message), message, |frame| self.post(file_path(name), frame, io::empty()))
+    }
+
+    /// As [`send_snapshot_file`](Client::send_snapshot_file), in a group. It waits while the sidecar has too many such files open.
+    pub fn send_group_snapshot_file(&self, snapshot: &Envelope, name: &str) -> Result<(), Error> {
+        let letter = Letter::to(snapshot.member, snapshot.group, &snapshot.message);
+        self.send_in_turn(letter, &snapshot.message, |frame| {
+            loop {
+                match self.post(file_path(name), frame.clone(), io::empty()) {
+                    Err(Error::Refused { status: 503, .. }) => thread::sleep(BUSY_PAUSE),
+                    response => return response,
+                }
+            }
+        })
     }
 
     /// Limits the bytes per second of all snapshots that the sidecar sends, until it is restarted.
@@ -104,22 +130,39 @@ impl Client {
         wait(self.spawn(|links| async move { links.api.ask(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) }))
     }
 
-    fn post_snapshot(&self, path: String, message: &Message, mut data: impl Read) -> Result<(), Error> {
-        let letter = Letter::to(message);
+    fn send_in_turn(
+        &self,
+        mut letter: Letter,
+        message: &Message,
+        post: impl FnOnce(Bytes) -> Result<(), Error>,
+    ) -> Result<(), Error> {
         if !letter.is_snapshot {
             return Err(io::Error::other("the message is no MsgSnapshot").into());
         }
+        let new_turns = || Arc::new(Semaphore::new(MAX_UPLOADS_TO_MEMBER));
+        let turns = self.links.uploads.lock().unwrap().entry(letter.to.member).or_insert_with(new_turns).clone();
+        let turn = wait(self.spawn(|_| async move { Ok(turns.acquire_owned().await.map_err(io::Error::other)?) }));
         self.links.inbox.snapshot_began(letter.to, SnapshotMode::WithData);
-        let (chunks, body) = mpsc::channel(CHUNKS);
-        let response = self
-            .spawn(|links| async move { links.api.request(Method::POST, &path, &[], Posted(body)).await.map(drop) });
-        let written = write(message, &mut data, &chunks);
-        drop(chunks);
-        let response = wait(response);
+        let response = turn.and_then(|_turn| {
+            letter.message = message.write_to_bytes().map_err(io::Error::other)?;
+            let mut frame = Vec::new();
+            letter.put(&mut frame);
+            post(frame.into())
+        });
         // If the peer has not taken it, that is an event too.
         if !matches!(response, Ok(()) | Err(Error::Refused { status: 502, .. })) {
             self.links.inbox.snapshot_ended(letter.to, SnapshotStatus::Failure);
         }
+        response
+    }
+
+    fn post(&self, path: String, frame: Bytes, mut data: impl Read) -> Result<(), Error> {
+        let (chunks, body) = mpsc::channel(CHUNKS);
+        let response = self
+            .spawn(|links| async move { links.api.request(Method::POST, &path, &[], Posted(body)).await.map(drop) });
+        let written = write(frame, &mut data, &chunks);
+        drop(chunks);
+        let response = wait(response);
         written?;
         response
     }
@@ -134,7 +177,21 @@ impl Client {
         index: u64,
         take: impl FnOnce(&mut dyn Read) -> io::Result<T>,
     ) -> Result<T, Error> {
-        let path = format!("{SNAPSHOTS}/{term}-{index}");
+        self.receive_group_snapshot(0, term, index, take)
+    }
+
+    /// As [`receive_snapshot`](Client::receive_snapshot), in a group.
+    pub fn receive_group_snapshot<T>(
+        &self,
+        group: u64,
+        term: u64,
+        index: u64,
+        take: impl FnOnce(&mut dyn Read) -> io::Result<T>,
+    ) -> Result<T, Error> {
+        let path = match group {
+            0 => format!("{SNAPSHOTS}/{term}-{index}"),
+            _ => format!("{SNAPSHOTS}/{group}-{term}-{index}"),
+        };
         let (chunks, received) = mpsc::channel(CHUNKS);
         let (begun, getting) = oneshot::channel();
         let from = path.clone();
@@ -172,17 +229,18 @@ impl Client {
     }
 }
 
+fn file_path(name: &str) -> String {
+    let escape = |byte: u8| if byte.is_ascii_alphanumeric() { char::from(byte).into() } else { format!("%{byte:02X}") };
+    format!("{SNAPSHOTS}?file={}", name.bytes().map(escape).collect::<String>())
+}
+
 fn wait<T>(response: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
     response.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
 /// Writes a frame with the message, and after it the snapshot data. If nobody reads any more, the response of the sidecar says why.
-fn write(message: &Message, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
-    let message = message.write_to_bytes().map_err(io::Error::other)?;
-    let mut frame = Vec::with_capacity(size_of::<u64>() + message.len());
-    frame.put_u64(message.len() as u64);
-    frame.put_slice(&message);
-    let mut chunk = Bytes::from(frame);
+fn write(frame: Bytes, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
+    let mut chunk = frame;
     while chunks.blocking_send(Ok(chunk.clone())).is_ok() && !chunk.is_empty() {
         let mut read = Vec::with_capacity(CHUNK_BYTES);
         data.take(CHUNK_BYTES as u64).read_to_end(&mut read)?;

@@ -10,7 +10,7 @@ use raft::{RawNode, SnapshotStatus};
 use slog::{Drain, Logger, Never, OwnedKVList, Record};
 
 use crate::fake_sidecar::FakeSidecar;
-use crate::{Client, Config, Error, Stop};
+use crate::{Client, Config, Envelope, Error, Stop};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 const FINISHED: &str = "id: 1\nevent: snapshot-status\ndata: {\"peer\": \"3\", \"status\": \"finish\"}\n\n";
@@ -49,9 +49,10 @@ impl Tested {
             self.woken.recv_timeout(left).unwrap_or_else(|_| panic!("no {wanted}"));
             let arrived = self.client.links.inbox.take().unwrap();
             self.reports.extend(arrived.unreachable.iter().map(|peer| format!("unreachable {peer}")));
-            self.reports.extend(arrived.snapshots.iter().map(|(peer, status)| format!("snapshot {peer} {status:?}")));
             self.reports
-                .extend(arrived.messages.iter().map(|message| String::from_utf8(message.context.to_vec()).unwrap()));
+                .extend(arrived.snapshots.iter().map(|(to, status)| format!("snapshot {} {status:?}", to.member)));
+            self.reports
+                .extend(arrived.messages.iter().map(|each| String::from_utf8(each.message.context.to_vec()).unwrap()));
         }
     }
 
@@ -119,6 +120,26 @@ fn messages_keep_their_order_in_both_directions() {
     fake.messages.send([frame(&heartbeat(1, "one")), frame(&heartbeat(1, &large))].concat()).unwrap();
     tested.expect("one");
     tested.expect(&large);
+}
+
+#[test]
+fn groups_arrive_with_their_member_and_are_told_of_their_drops() {
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
+    let message = message(MessageType::MsgPropose, 1, "in a group");
+    fake.messages
+        .send([b"ENVELOPE", &7u64.to_be_bytes()[..], &11u64.to_be_bytes(), &frame(&message)].concat())
+        .unwrap();
+    fake.events.send("event: groups-dropped\ndata: {\"peer\": \"b\", \"groups\": [\"8\"]}\n\n".into()).unwrap();
+    let (mut messages, mut dropped) = (Vec::new(), Vec::new());
+    while messages.is_empty() || dropped.is_empty() {
+        tested.woken.recv_timeout(PATIENCE).expect("a message and a drop");
+        let arrivals = tested.client.take_arrivals().unwrap();
+        messages.extend(arrivals.messages);
+        dropped.extend(arrivals.dropped);
+    }
+    assert_eq!(messages, [Envelope { group: 7, member: 11, message }]);
+    assert_eq!(dropped, [(11, 8)]);
 }
 
 #[test]
@@ -374,7 +395,7 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
     let receiver = Tested::with(Config { url: of_test("SIDECAR_2"), member: 2, ..config });
     let receive = || loop {
         receiver.woken.recv_timeout(PATIENCE).expect("a message");
-        if let Some(message) = receiver.client.links.inbox.take().unwrap().messages.pop() {
+        if let Some(Envelope { message, .. }) = receiver.client.links.inbox.take().unwrap().messages.pop() {
             return message;
         }
     };
@@ -395,4 +416,25 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
     });
     assert!(received.unwrap() == data);
     sender.expect("snapshot 2 Finish");
+
+    let take = || loop {
+        receiver.woken.recv_timeout(PATIENCE).expect("a message");
+        if let Some(envelope) = receiver.client.take_arrivals().unwrap().messages.pop() {
+            return envelope;
+        }
+    };
+    let mut beat = Envelope { group: u64::MAX, member: 2, message: heartbeat(9, "in a group") };
+    sender.client.send_groups([beat.clone()]);
+    beat.member = 1;
+    assert_eq!(take(), beat);
+    for group in [7, 8] {
+        let snapshot = Envelope { group, member: 2, message: snapshot.clone() };
+        sender.client.send_group_snapshot(&snapshot, format!("of {group}").as_bytes()).unwrap();
+        assert_eq!(take().group, group);
+        sender.expect("snapshot 2 Finish");
+    }
+    for group in [7, 8] {
+        let received = receiver.client.receive_group_snapshot(group, 7, 9, |data| io::read_to_string(data));
+        assert_eq!(received.unwrap(), format!("of {group}"));
+    }
 }

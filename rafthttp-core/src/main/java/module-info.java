@@ -21,7 +21,8 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.peer to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
             dev.rafthttp.server;

@@ -42,6 +42,7 @@ unsigned = st.integers(min_value=0, max_value=2**64 - 1)
 positive = st.integers(min_value=1, max_value=2**64 - 1)
 schemathesis.openapi.media_type("application/octet-stream", st.builds(frame, positive, positive))
 schemathesis.openapi.format("uint64", unsigned.map(str))
+schemathesis.openapi.format("positive-uint64", positive.map(str))
 # Numbers that no version of raftpb has used.
 schemathesis.openapi.format("protobuf-fields", st.builds(unknown_field, st.integers(100, 2**29 - 1), unsigned))
 schemathesis.openapi.format("peer-url", st.integers(1, 65535).map(lambda port: f"http://localhost:{port}"))

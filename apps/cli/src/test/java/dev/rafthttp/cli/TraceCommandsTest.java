@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.GroupEncoder;
+import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.IntFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -136,5 +140,48 @@ class TraceCommandsTest {
                         "--to \"ftp://h:1\": expected http(s)://HOST:PORT or unix:/PATH",
                         "--member-id \"xyz\"",
                         "--to \"http://h/raft\": expected http(s)://HOST:PORT/PATH");
+    }
+
+    private static String inGroup(long group, long leader) {
+        return LINE.formatted("MsgHeartbeat", leader)
+                .replace("\"message\"", "\"group\":\"" + group + "\",\"from\":\"a\",\"to\":\"b\",\"message\"");
+    }
+
+    @Test
+    void shouldTellGroupsApartWhenATraceHasSeveral() throws IOException {
+        String trace = Files.writeString(
+                        folder.resolve("groups"), inGroup(7, 1) + inGroup(7, 1) + inGroup(8, 2) + inGroup(8, 1))
+                .toString();
+
+        assertThat(run("trace", "print", trace)).isZero();
+        assertThat(run("trace", "check", trace)).isEqualTo(3);
+        assertThat(run("trace", "estimate", trace)).isZero();
+
+        // A bound slot takes 3 bytes, a message in it 2 + 16, and a repeat 3.
+        assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
+                .containsPattern("a → b MsgHeartbeat .* group 8 replicas 2 → 3")
+                .contains("in group 8, term 5 has two leaders, 2 and 1", "1 violations", "a → b message 4 63 ");
+    }
+
+    @Test
+    void shouldDecodeEachRepeatedHeartbeatWhenAStreamHasGroups() throws IOException {
+        Message heartbeat = Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setFrom(1)
+                .setTo(2)
+                .build();
+        FrameBuffer frames = new FrameBuffer();
+        GroupEncoder encoder = new GroupEncoder(new MessageEncoder(), 16);
+        LongStream.of(7, 8, 7, 8).forEach(group -> encoder.encode(group, heartbeat, frames));
+        encoder.flush(frames);
+        Path body = Files.write(folder.resolve("body"), frames.toBytes());
+
+        assertThat(run("decode", "--stream=message", "--extensions=groups", "--remote=a", "--local=b", body.toString()))
+                .isZero();
+
+        assertThat(out.toString(StandardCharsets.UTF_8)
+                        .lines()
+                        .map(line -> line.replaceAll(".* (a → b) .* (group \\d).*", "$1 $2")))
+                .containsExactly("a → b group 7", "a → b group 8", "a → b group 7", "a → b group 8");
     }
 }

@@ -214,6 +214,7 @@ public final class Sidecar implements Service {
                 .peerUrls(options.advertised())
                 .peerDialect(options.dialect())
                 .serverVersion(options.version())
+                .heartbeatCoalescing(options.heartbeatCoalescing())
                 .closeTimeout(options.grace());
         options.limits().applyTo(config);
         boolean isPlain =

@@ -27,6 +27,7 @@ import java.util.Optional;
  * @param peers all other members
  * @param tls TLS between members, only for dialling if all of listenPeers are http; empty if it is not used
  * @param forwardProxy through which peers are reached; empty if there is none
+ * @param heartbeatCoalescing how long the heartbeat of a group may wait for those of others
  * @param dialect the dialect of peers that are added without one
  * @param version the etcd version that this member announces
  * @param listenNode the URL that the node uses to reach the sidecar
@@ -53,6 +54,7 @@ public record SidecarOptions(
         List<NodePeer> peers,
         Optional<PeerTls> tls,
         Optional<URI> forwardProxy,
+        Duration heartbeatCoalescing,
         Dialect dialect,
         ServerVersion version,
         URI listenNode,
@@ -80,6 +82,7 @@ public record SidecarOptions(
                 peers,
                 tls,
                 forwardProxy,
+                heartbeatCoalescing,
                 dialect,
                 version,
                 listenNode,

@@ -59,6 +59,7 @@ class AbsentNodeIT extends SidecarFixture {
                 peers,
                 Optional.empty(),
                 Optional.empty(),
+                Duration.ZERO,
                 Dialect.PUSH,
                 new ServerVersion(3, 6, 0),
                 nodeB,

@@ -46,13 +46,14 @@ class ApiDocumentTest extends SidecarFixture {
     private static final String MESSAGES = """
             {"type":"MsgHeartbeat","from":"10","to":"11"}
             {"type":"MsgHeartbeat","from":"12","to":"11"}
+            {"group":"7","member":"11","type":"MsgHeartbeat","from":"1","to":"2","term":"1"}
             {"type":99,"from":"10","to":"11","entries":[{"Type":7,"Term":"1"}],"unknownFields":"eAU="}
             """;
 
     private static final String FAULTS = """
             {"seed":5,"rules":[
                 {"action":"drop","from":"a","to":"b","types":["MsgSnap"],"lane":"pipeline","probability":0.5,"limit":9},
-                {"action":"delay","delay":"200ms","jitter":"1s","types":["MsgSnap"]},
+                {"action":"delay","group":"7","delay":"200ms","jitter":"1s","types":["MsgSnap"]},
                 {"action":"throttle","bytesPerSecond":1000,"types":["MsgSnap"]}]}
             """;
 
@@ -333,6 +334,10 @@ class ApiDocumentTest extends SidecarFixture {
                 folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db"), new byte[100_000]);
         assertThat(exercise("get /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
         assertThat(exercise("head /v1/snapshots", "/v1/snapshots")).isEqualTo(200);
+        for (String method : List.of("get", "head", "delete")) {
+            assertThat(exercise(method + " /v1/snapshots/{group}-{term}-{index}", "/v1/snapshots/7-1-9"))
+                    .isEqualTo(404);
+        }
         String snapshotData = "/v1/snapshots/{term}-{index}";
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(200);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=0-9"))
@@ -362,7 +367,7 @@ class ApiDocumentTest extends SidecarFixture {
     @Test
     void shouldAskForTheTokenWhereTheDocumentSaysSo() throws Exception {
         startWithToken("secret");
-        Map<String, String> values = Map.of("{id}", "b", "{term}-{index}", "1-9");
+        Map<String, String> values = Map.of("{id}", "b", "{group}", "7", "{term}-{index}", "1-9");
 
         List<String> open = new ArrayList<>();
         for (String operation : operations()) {
@@ -396,6 +401,7 @@ class ApiDocumentTest extends SidecarFixture {
             String path = operation
                     .substring(operation.indexOf(' ') + 1)
                     .replace("{id}", "b")
+                    .replace("{group}", "7")
                     .replace("{term}-{index}", "1-9");
             assertThat(exercise(operation, path, json, new byte[0], "Origin", "http://evil.example"))
                     .as(operation)

@@ -7,25 +7,36 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -124,8 +135,8 @@ class SidecarGroupsIT extends SidecarFixture {
     @CsvSource(delimiter = '|', textBlock = """
             "group":-1,"to":"11"            | 400 | expected a decimal number below 2^64
             "group":"7","member":"b"        | 400 | expected a decimal number below 2^64
-            "group":"7"                     | 400 | addressed to nobody
-            "member":"11","to":"2"          | 400 | expected a group from 1
+            "group":"7"                     | 200 | member, or without it to, is 0
+            "member":"11","to":"2"          | 200 | from_mismatch
             "group":"7","to":"2"            | 200 | member, or without it to, is 2
             """)
     void shouldSayWhatIsWrongWhenAnEnvelopeIs(String fields, int status, String text) throws Exception {
@@ -133,6 +144,18 @@ class SidecarGroupsIT extends SidecarFixture {
 
         assertThat(response.statusCode()).isEqualTo(status);
         assertThat(response.body()).contains(text);
+    }
+
+    @Test
+    void shouldRefuseAFrameWhenItNamesNoMember() throws Exception {
+        HttpResponse<String> response = post(join(
+                frame(7, HEARTBEAT),
+                utf8("ENVELOPE"),
+                ByteBuffer.allocate(16).putLong(7).array(),
+                Sidecars.frame(HEARTBEAT.toBuilder().clearTo().build())));
+
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.body()).contains("offset 40", "addressed to nobody", "\"accepted\": 1");
     }
 
     @Test
@@ -269,20 +292,74 @@ class SidecarGroupsIT extends SidecarFixture {
 
     @Test
     void shouldCountGroupsInTheStatusAndNameNoneInMetrics() throws Exception {
-        post(join(
-                frame(7001, HEARTBEAT),
-                frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()),
-                frame(7002, HEARTBEAT)));
+        Message large = HEARTBEAT.toBuilder()
+                .setContext(ByteString.copyFrom(new byte[1000]))
+                .build();
+        post(frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()));
 
-        assertThat(json(get(nodeA.resolve("/v1/status")))
-                        .getAsJsonObject("raft")
-                        .get("groups")
-                        .toString())
-                .contains("\"led\":2");
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            post(join(frame(7001, HEARTBEAT), frame(7002, large)));
+            assertThat(json(get(nodeA.resolve("/v1/status")))
+                            .getAsJsonObject("raft")
+                            .get("groups")
+                            .toString())
+                    .contains("\"count\":2", "\"busiest\":[{\"group\":\"7002\"");
+        });
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(get(nodeA.resolve("/metrics")).body())
                         .containsPattern(
                                 "rafthttp_sent_messages_total\\{[^}]*lane=\"msgapp\"[^}]*type=\"MsgProp\"[^}]*} 1")
                         .doesNotContain("group=\""));
+    }
+
+    /** A node that notes all that it is told. */
+    private static final class Node implements GroupCallback {
+        private final BlockingQueue<Object> told = new LinkedBlockingQueue<>();
+
+        @Override
+        public CompletionStage<Void> process(Envelope envelope) {
+            told.add(envelope);
+            return TAKEN;
+        }
+
+        @Override
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+            told.add(List.of(snapshot, status));
+        }
+    }
+
+    private SidecarClient client(URI url, MemberId member, Node node) {
+        SidecarClient client = SidecarClient.builder(url, member, ClusterId.parse("cafe"), node)
+                .build();
+        running.add(0, client);
+        client.start();
+        await().atMost(PATIENCE).until(client::isConnected);
+        return client;
+    }
+
+    @Test
+    void shouldCarryGroupsAndTheirSnapshotsWhenNodesUseTheJavaClient() throws Exception {
+        Node atA = new Node();
+        Node atB = new Node();
+        SidecarClient a = client(nodeA, Sidecars.A, atA);
+        SidecarClient b = client(nodeB, Sidecars.B, atB);
+
+        a.send(new Envelope(Sidecars.B, -1, HEARTBEAT));
+        assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, -1, HEARTBEAT));
+
+        Envelope small = new Envelope(Sidecars.B, 6, SNAPSHOT);
+        a.send(small);
+        assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, 6, SNAPSHOT));
+        assertThat(atA.told.take()).isEqualTo(List.of(small, SnapshotStatus.FINISH));
+
+        Envelope large = new Envelope(Sidecars.B, 7, SNAPSHOT);
+        a.sendSnapshot(large, new ByteArrayInputStream(utf8("of 7")));
+        assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, 7, SNAPSHOT));
+        assertThat(atA.told.take()).isEqualTo(List.of(large, SnapshotStatus.FINISH));
+        try (InputStream data = b.readSnapshot(7, 3, 9)) {
+            assertThat(data).hasContent("of 7");
+        }
+        assertThat(b.deleteSnapshot(3, 9)).isFalse();
+        assertThat(b.deleteSnapshot(7, 3, 9)).isTrue();
     }
 }

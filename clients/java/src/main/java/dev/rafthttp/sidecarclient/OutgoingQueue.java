@@ -1,12 +1,15 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.peer.GroupQueue;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 
 /**
- * Messages that wait to be written to one connection, bounded in number and in bytes. Any thread offers; one thread takes. Guarded by
+ * Messages that wait to be written to one connection, bounded in number and in bytes. Those of groups have a queue for each group. Any thread offers; one thread takes. Guarded by
  * its own lock.
  */
 final class OutgoingQueue {
@@ -16,6 +19,7 @@ final class OutgoingQueue {
     static final long MAX_BYTES = 64L << 20;
 
     private final ArrayDeque<Message> waiting = new ArrayDeque<>();
+    private final GroupQueue groups = new GroupQueue(MAX_MESSAGES, MAX_BYTES);
     private long bytes;
     private boolean closed;
 
@@ -41,11 +45,35 @@ final class OutgoingQueue {
         return Fate.TAKEN;
     }
 
-    /** Waits for messages, and takes up to some bytes of them, oldest first; empty once the queue is closed. */
-    synchronized List<Message> take(int budget) throws InterruptedException {
-        while (!closed && waiting.isEmpty()) {
+    /** Adds a message of a group, if that group has capacity. */
+    synchronized Fate offer(Envelope envelope) {
+        if (closed) {
+            return Fate.CLOSED;
+        }
+        if (!groups.offer(envelope)) {
+            return Fate.FULL;
+        }
+        notifyAll();
+        return Fate.TAKEN;
+    }
+
+    /** Waits for messages of either kind. Returns false once the queue is closed. */
+    synchronized boolean await() throws InterruptedException {
+        while (!closed && waiting.isEmpty() && groups.messages() == 0) {
             wait();
         }
+        return !closed;
+    }
+
+    /** Takes up to some bytes of the messages of groups, which take turns. */
+    Queue<Envelope> takeOfGroups(int budget) {
+        Queue<Envelope> some = new ArrayDeque<>();
+        groups.poll(some, Integer.MAX_VALUE, budget);
+        return some;
+    }
+
+    /** Takes up to some bytes of the messages of no group, oldest first. */
+    synchronized List<Message> take(int budget) {
         List<Message> some = new ArrayList<>();
         for (int left = budget; left > 0 && !waiting.isEmpty(); ) {
             Message message = waiting.remove();
@@ -59,7 +87,7 @@ final class OutgoingQueue {
 
     /** Takes no further messages, and drops those that wait; returns their number. */
     synchronized int close() {
-        int forgotten = waiting.size();
+        int forgotten = waiting.size() + groups.drain().size();
         waiting.clear();
         bytes = 0;
         closed = true;

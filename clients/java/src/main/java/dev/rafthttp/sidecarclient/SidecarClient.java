@@ -1,6 +1,8 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.tls.TrustedCa;
@@ -14,6 +16,9 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -26,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * at most 1 s later. Snapshots with data have requests of their own.
  *
  * <p>Started once and closed once, in this order, by its owner; all other methods are thread-safe. Three threads make
- * the requests, and at most eight more carry them, for any number of peers. All are daemons.
+ * the requests, and at most eight more carry them, for any number of peers. One more runs while
+ * groups have reports or backlogs. All are daemons.
  */
 public final class SidecarClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
@@ -36,13 +42,27 @@ public final class SidecarClient implements AutoCloseable {
     private final SidecarSnapshots snapshots;
     private final SidecarEvents events;
     private final List<LongRequest> requests;
+    private final ThreadPoolExecutor groupThread = new ThreadPoolExecutor(
+            0,
+            1,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            task -> {
+                Thread thread = new Thread(task, "groups of the sidecar's client");
+                thread.setDaemon(true);
+                return thread;
+            },
+            new ThreadPoolExecutor.DiscardPolicy());
 
     private SidecarClient(Builder builder) {
         SidecarHttp http = new SidecarHttp(builder.address, builder.token, builder.trusted);
         sidecar = new OwnSidecar(http, builder.member, builder.cluster);
-        sender = new SidecarSender(sidecar);
-        snapshots = new SidecarSnapshots(http);
-        events = new SidecarEvents(sidecar, snapshots, builder.callback, builder.progress);
+        GroupReports reports = new GroupReports(builder.callback, groupThread);
+        GroupInbox groups = new GroupInbox(builder.callback, groupThread, OutgoingQueue.MAX_BYTES);
+        sender = new SidecarSender(sidecar, reports);
+        snapshots = new SidecarSnapshots(http, reports);
+        events = new SidecarEvents(sidecar, snapshots, reports, builder.callback, builder.progress);
         AtomicBoolean isRefused = new AtomicBoolean();
         Consumer<WrongSidecarException> refused = cause -> {
             if (isRefused.compareAndSet(false, true)) {
@@ -51,7 +71,7 @@ public final class SidecarClient implements AutoCloseable {
         };
         requests = List.of(
                 new LongRequest("events of " + http, events, refused),
-                new LongRequest("messages from " + http, new SidecarReader(sidecar, builder.callback), refused),
+                new LongRequest("messages from " + http, new SidecarReader(sidecar, builder.callback, groups), refused),
                 new LongRequest("messages to " + http, sender, refused));
     }
 
@@ -65,7 +85,8 @@ public final class SidecarClient implements AutoCloseable {
      * @param callback gets the messages in their order on one thread of the client, and the events on another. While
      *     {@link RaftCallback#process} blocks, no further message is read. If it throws, the exception is logged, and
      *     the next message follows. {@link RaftCallback#isIdRemoved} is never called, because the sidecar itself knows
-     *     the removed members.
+     *     the removed members. A {@link GroupCallback} also gets the messages of groups. A stage that it returns holds only that
+     *     group, which loses messages when more than 32 MiB wait for it
      */
     public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
         return new Builder(address, member, cluster, callback);
@@ -83,6 +104,18 @@ public final class SidecarClient implements AutoCloseable {
      */
     public void send(Message message) {
         sender.send(message);
+    }
+
+    /**
+     * Sends a message of one of many groups, as {@link #send(Message)} does. Each group has a queue of its own, and they share the
+     * connection by bytes. Drops, and the end of a MsgSnap, are reported as {@link GroupCallback} says.
+     */
+    public void send(Envelope envelope) {
+        if (envelope.group() == Envelope.NO_GROUP) {
+            sender.send(envelope.message());
+        } else {
+            sender.send(envelope);
+        }
     }
 
     /** How many messages were dropped because there was no connection, or too many messages waited. */
@@ -104,7 +137,20 @@ public final class SidecarClient implements AutoCloseable {
      * @throws IOException if the sidecar refuses it, saying why, or is out of reach; or if the snapshot data cannot be read
      */
     public void sendSnapshot(Message message, InputStream snapshotData) throws IOException, InterruptedException {
-        snapshots.send(message, snapshotData);
+        sendSnapshot(ofNoGroup(message), snapshotData);
+    }
+
+    /**
+     * Sends the snapshot of a group, as {@link #sendSnapshot(Message, InputStream)} does. Any number of threads may call it: eight
+     * snapshots to a peer are posted at a time, and the other calls wait in their order. Whatever happens,
+     * {@link GroupCallback#reportSnapshot(Envelope, dev.rafthttp.SnapshotStatus)} is called once.
+     */
+    public void sendSnapshot(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
+        snapshots.send(snapshot, snapshotData);
+    }
+
+    private static Envelope ofNoGroup(Message message) {
+        return new Envelope(new MemberId(message.getTo()), Envelope.NO_GROUP, message);
     }
 
     /**
@@ -114,7 +160,12 @@ public final class SidecarClient implements AutoCloseable {
      * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a folder
      */
     public void sendSnapshotFile(Message message, String name) throws IOException, InterruptedException {
-        snapshots.sendFile(message, name);
+        sendSnapshotFile(ofNoGroup(message), name);
+    }
+
+    /** The same in a group, as {@link #sendSnapshot(Envelope, InputStream)}. It waits while the sidecar has too many such files open. */
+    public void sendSnapshotFile(Envelope snapshot, String name) throws IOException, InterruptedException {
+        snapshots.sendFile(snapshot, name);
     }
 
     /**
@@ -136,7 +187,12 @@ public final class SidecarClient implements AutoCloseable {
      * @throws IOException if there is no such snapshot data, or the sidecar is out of reach
      */
     public InputStream readSnapshot(long term, long index) throws IOException, InterruptedException {
-        return snapshots.read(term, index);
+        return readSnapshot(Envelope.NO_GROUP, term, index);
+    }
+
+    /** The same for the snapshot of a group. */
+    public InputStream readSnapshot(long group, long term, long index) throws IOException, InterruptedException {
+        return snapshots.read(group, term, index);
     }
 
     /**
@@ -147,7 +203,12 @@ public final class SidecarClient implements AutoCloseable {
      * @throws IOException if the sidecar is out of reach
      */
     public boolean deleteSnapshot(long term, long index) throws IOException, InterruptedException {
-        return snapshots.delete(term, index);
+        return deleteSnapshot(Envelope.NO_GROUP, term, index);
+    }
+
+    /** The same for the snapshot of a group. */
+    public boolean deleteSnapshot(long group, long term, long index) throws IOException, InterruptedException {
+        return snapshots.delete(group, term, index);
     }
 
     /** Whether the client is connected with all three requests. */
@@ -175,6 +236,7 @@ public final class SidecarClient implements AutoCloseable {
     public void close() {
         requests.forEach(LongRequest::close);
         sidecar.http().close();
+        groupThread.shutdown();
     }
 
     @Override

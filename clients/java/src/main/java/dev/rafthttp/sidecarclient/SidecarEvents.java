@@ -2,6 +2,7 @@ package dev.rafthttp.sidecarclient;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -31,6 +32,7 @@ final class SidecarEvents implements LongRequest.Attempt {
 
     private final OwnSidecar sidecar;
     private final SidecarSnapshots snapshots;
+    private final GroupReports groups;
     private final RaftCallback callback;
     private final Consumer<SnapshotEvent> progress;
     private final Set<MemberId> active = ConcurrentHashMap.newKeySet();
@@ -41,9 +43,14 @@ final class SidecarEvents implements LongRequest.Attempt {
 
     /** @param callback told on the request's thread */
     SidecarEvents(
-            OwnSidecar sidecar, SidecarSnapshots snapshots, RaftCallback callback, Consumer<SnapshotEvent> progress) {
+            OwnSidecar sidecar,
+            SidecarSnapshots snapshots,
+            GroupReports groups,
+            RaftCallback callback,
+            Consumer<SnapshotEvent> progress) {
         this.sidecar = sidecar;
         this.snapshots = snapshots;
+        this.groups = groups;
         this.callback = callback;
         this.progress = progress;
     }
@@ -83,9 +90,9 @@ final class SidecarEvents implements LongRequest.Attempt {
         switch (name) {
             case "run" -> began(text(data, "run"));
             case "unreachable" -> callback.reportUnreachable(peer(data));
-            case "snapshot-status" ->
-                callback.reportSnapshot(
-                        peer(data), SnapshotStatus.valueOf(text(data, "status").toUpperCase(Locale.ROOT)));
+            case "groups-dropped" -> dropped(data);
+            case "snapshot-status" -> snapshotEnded(data);
+            case "missed" -> groups.eventsLost();
             case "snapshot-progress" -> {
                 if (!text(data, "state").equals("sending")) {
                     snapshots.ended(text(data, "id"));
@@ -102,6 +109,25 @@ final class SidecarEvents implements LongRequest.Attempt {
         }
     }
 
+    private void dropped(JsonObject data) {
+        DropReason reason = DropReason.valueOf(text(data, "reason").toUpperCase(Locale.ROOT));
+        data.getAsJsonArray("groups")
+                .forEach(group -> groups.dropped(peer(data), Long.parseUnsignedLong(group.getAsString()), reason));
+    }
+
+    private void snapshotEnded(JsonObject data) {
+        SnapshotStatus status = SnapshotStatus.valueOf(text(data, "status").toUpperCase(Locale.ROOT));
+        if (data.has("group")) {
+            groups.snapshotEnded(
+                    peer(data),
+                    Long.parseUnsignedLong(text(data, "group")),
+                    Long.parseUnsignedLong(text(data, "replica")),
+                    status);
+        } else {
+            callback.reportSnapshot(peer(data), status);
+        }
+    }
+
     /**
      * A new run of the sidecar knows nothing of the snapshots of the former run, which therefore count as failed. Every
      * peer counts as unreachable from the end of the former response until the sidecar says otherwise.
@@ -109,6 +135,7 @@ final class SidecarEvents implements LongRequest.Attempt {
     private void began(String newRun) {
         if (run != null && !run.equals(newRun)) {
             LOG.info("the sidecar at {} was started again: run {} after run {}", sidecar, newRun, run);
+            groups.eventsLost();
             snapshots.takeLost().forEach(peer -> callback.reportSnapshot(peer, SnapshotStatus.FAILURE));
         }
         run = newRun;

@@ -1,10 +1,11 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.raftpb.Message;
 import java.io.EOFException;
 import java.io.IOException;
@@ -23,9 +24,11 @@ final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink
 
     private final OwnSidecar sidecar;
     private final RaftCallback callback;
+    private final GroupInbox groups;
 
     /** @param callback given the messages, in their order, on the request's thread */
-    SidecarReader(OwnSidecar sidecar, RaftCallback callback) {
+    SidecarReader(OwnSidecar sidecar, RaftCallback callback, GroupInbox groups) {
+        this.groups = groups;
         this.sidecar = sidecar;
         this.callback = callback;
     }
@@ -33,7 +36,7 @@ final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink
     @Override
     public void run(Runnable connected) throws IOException, InterruptedException, WrongSidecarException {
         sidecar.status();
-        MessageDecoder decoder = new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        NodeFrameDecoder decoder = new NodeFrameDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
         try (InputStream response = sidecar.http().get(SidecarSender.PATH, Map.of())) {
             connected.run();
             byte[] bytes = new byte[READ_BYTES];
@@ -62,6 +65,12 @@ final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink
                     Long.toHexString(message.getFrom()),
                     failure);
         }
+        return true;
+    }
+
+    @Override
+    public boolean envelope(Envelope envelope, int encodedBytes) {
+        groups.take(envelope);
         return true;
     }
 

@@ -1,12 +1,16 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +32,7 @@ final class SidecarSender implements LongRequest.Attempt {
     private static final int BATCH_BYTES = 60 << 10;
 
     private final OwnSidecar sidecar;
+    private final GroupReports reports;
     private final LongAdder dropped = new LongAdder();
     private final AtomicBoolean isFull = new AtomicBoolean();
     private volatile OutgoingQueue queue = new OutgoingQueue();
@@ -35,14 +40,34 @@ final class SidecarSender implements LongRequest.Attempt {
     // Owned by the request's thread.
     private long droppedBefore;
 
-    SidecarSender(OwnSidecar sidecar) {
+    SidecarSender(OwnSidecar sidecar, GroupReports reports) {
+        this.reports = reports;
         this.sidecar = sidecar;
         queue.close();
     }
 
     /** Sends a message. Drops it if there is no connection, or too many messages wait. Any thread. */
     void send(Message message) {
-        OutgoingQueue.Fate fate = queue.offer(message);
+        count(queue.offer(message));
+    }
+
+    /** The same for a message of a group, whose drop is also reported. */
+    void send(Envelope envelope) {
+        GroupReports.Sent snapshot =
+                envelope.message().getType() == MessageType.MsgSnap ? reports.sending(envelope, false) : null;
+        OutgoingQueue.Fate fate = queue.offer(envelope);
+        count(fate);
+        if (fate == OutgoingQueue.Fate.FULL) {
+            reports.dropped(envelope.peer(), envelope.group(), DropReason.QUEUE_FULL);
+        } else if (fate == OutgoingQueue.Fate.CLOSED) {
+            reports.unreachable(envelope.peer());
+        }
+        if (snapshot != null && fate != OutgoingQueue.Fate.TAKEN) {
+            snapshot.ended(SnapshotStatus.FAILURE);
+        }
+    }
+
+    private void count(OutgoingQueue.Fate fate) {
         if (fate == OutgoingQueue.Fate.TAKEN) {
             return;
         }
@@ -76,14 +101,16 @@ final class SidecarSender implements LongRequest.Attempt {
             throw SidecarHttp.refused(response.status(), response.text());
         } finally {
             dropped.add(own.close());
+            reports.messagesLost();
         }
     }
 
     private static void write(OutgoingQueue from, SidecarPost post) throws IOException, InterruptedException {
         MessageEncoder encoder = new MessageEncoder();
         FrameBuffer batch = new FrameBuffer();
-        for (List<Message> some = from.take(BATCH_BYTES); !some.isEmpty(); some = from.take(BATCH_BYTES)) {
-            some.forEach(message -> encoder.encode(message, batch));
+        while (from.await()) {
+            from.take(BATCH_BYTES).forEach(message -> encoder.encode(message, batch));
+            from.takeOfGroups(BATCH_BYTES).forEach(envelope -> NodeFrames.encode(envelope, batch));
             for (@Nullable ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
                 post.write(piece);
             }

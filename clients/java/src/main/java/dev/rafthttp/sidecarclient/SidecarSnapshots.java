@@ -1,8 +1,10 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -15,7 +17,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -29,9 +34,16 @@ final class SidecarSnapshots {
     private static final String PATH = "/v1/snapshots";
     private static final int READ_BYTES = 64 << 10;
 
-    private final SidecarHttp http;
+    /** Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its limit of connections. */
+    private static final int MAX_POSTS_TO_PEER = 8;
 
-    /** Snapshots that were posted and have not ended. */
+    private final SidecarHttp http;
+    private final GroupReports reports;
+
+    /** For each peer, so that a slow one delays no other. */
+    private final Map<MemberId, Semaphore> postsOfGroups = new ConcurrentHashMap<>();
+
+    /** Snapshots of no group that were posted and have not ended. */
     private final Collection<Posted> inFlight = new ConcurrentLinkedQueue<>();
 
     /**
@@ -43,22 +55,26 @@ final class SidecarSnapshots {
         static Posted of(Message message) {
             MemberId peer = new MemberId(message.getTo());
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            return new Posted(peer + "-" + name(metadata.getTerm(), metadata.getIndex()), peer);
+            return new Posted(peer + "-" + name(Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex()), peer);
         }
     }
 
-    SidecarSnapshots(SidecarHttp http) {
+    SidecarSnapshots(SidecarHttp http, GroupReports reports) {
+        this.reports = reports;
         this.http = http;
     }
 
     /** As {@link SidecarClient#sendSnapshot}. */
-    void send(Message message, InputStream snapshotData) throws IOException, InterruptedException {
-        post(PATH, message, snapshotData);
+    void send(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
+        send(PATH, snapshot, snapshotData);
     }
 
     /** As {@link SidecarClient#sendSnapshotFile}. */
-    void sendFile(Message message, String name) throws IOException, InterruptedException {
-        post(PATH + "?file=" + URLEncoder.encode(name, StandardCharsets.UTF_8), message, InputStream.nullInputStream());
+    void sendFile(Envelope snapshot, String name) throws IOException, InterruptedException {
+        send(
+                PATH + "?file=" + URLEncoder.encode(name, StandardCharsets.UTF_8),
+                snapshot,
+                InputStream.nullInputStream());
     }
 
     /** As {@link SidecarClient#setSnapshotRate}. */
@@ -66,23 +82,33 @@ final class SidecarSnapshots {
         http.put("/v1/snapshot-rate", "{\"bytesPerSecond\":" + bytesPerSecond + "}");
     }
 
-    private void post(String path, Message message, InputStream snapshotData) throws IOException, InterruptedException {
+    private void send(String path, Envelope snapshot, InputStream snapshotData)
+            throws IOException, InterruptedException {
+        Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
-        Posted posted = Posted.of(message);
-        inFlight.add(posted);
-        boolean isToBeTold = false;
-        try (snapshotData;
-                SidecarPost post = new SidecarPost(http, path, () -> {})) {
-            post.open();
-            if (write(message, post) && write(snapshotData, post)) {
-                post.end();
+        try (snapshotData) {
+            if (snapshot.group() == Envelope.NO_GROUP) {
+                Posted posted = Posted.of(message);
+                inFlight.add(posted);
+                check(() -> post(path, snapshot, snapshotData), () -> inFlight.remove(posted));
             } else {
-                // Either there is a response, or none will come.
-                post.hangUp();
+                GroupReports.Sent sent = reports.sending(snapshot, true);
+                check(() -> postInTurn(path, snapshot, snapshotData), () -> sent.ended(SnapshotStatus.FAILURE));
             }
-            SidecarPost.Outcome response = post.outcome();
+        }
+    }
+
+    private interface Posting {
+        SidecarPost.Outcome post() throws IOException, InterruptedException;
+    }
+
+    /** @param untold runs if no event will tell the end of the snapshot */
+    private static void check(Posting posting, Runnable untold) throws IOException, InterruptedException {
+        boolean isToBeTold = false;
+        try {
+            SidecarPost.Outcome response = posting.post();
             isToBeTold =
                     response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
             if (response.status() != HttpStatus.ACCEPTED_202) {
@@ -90,15 +116,46 @@ final class SidecarSnapshots {
             }
         } finally {
             if (!isToBeTold) {
-                inFlight.remove(posted);
+                untold.run();
             }
         }
     }
 
+    private SidecarPost.Outcome postInTurn(String path, Envelope snapshot, InputStream snapshotData)
+            throws IOException, InterruptedException {
+        Semaphore turns = postsOfGroups.computeIfAbsent(snapshot.peer(), any -> new Semaphore(MAX_POSTS_TO_PEER, true));
+        turns.acquire();
+        try {
+            SidecarPost.Outcome response = post(path, snapshot, snapshotData);
+            // Only the name of a file can be posted again. The pause is the sidecar's Retry-After.
+            while (response.status() == HttpStatus.SERVICE_UNAVAILABLE_503 && !path.equals(PATH)) {
+                TimeUnit.SECONDS.sleep(1);
+                response = post(path, snapshot, snapshotData);
+            }
+            return response;
+        } finally {
+            turns.release();
+        }
+    }
+
+    private SidecarPost.Outcome post(String path, Envelope snapshot, InputStream snapshotData)
+            throws IOException, InterruptedException {
+        try (SidecarPost post = new SidecarPost(http, path, () -> {})) {
+            post.open();
+            if (write(snapshot, post) && write(snapshotData, post)) {
+                post.end();
+            } else {
+                // Either there is a response, or none will come.
+                post.hangUp();
+            }
+            return post.outcome();
+        }
+    }
+
     /** False if the post has ended. */
-    private static boolean write(Message message, SidecarPost post) {
+    private static boolean write(Envelope snapshot, SidecarPost post) {
         FrameBuffer frame = new FrameBuffer();
-        new MessageEncoder().encode(message, frame);
+        NodeFrames.encode(snapshot, frame);
         for (@Nullable ByteBuffer piece = frame.next(); piece != null; piece = frame.next()) {
             if (!write(piece, post)) {
                 return false;
@@ -129,13 +186,13 @@ final class SidecarSnapshots {
     }
 
     /** As {@link SidecarClient#readSnapshot}. */
-    InputStream read(long term, long index) throws IOException, InterruptedException {
-        return http.get(path(term, index), Map.of());
+    InputStream read(long group, long term, long index) throws IOException, InterruptedException {
+        return http.get(path(group, term, index), Map.of());
     }
 
     /** As {@link SidecarClient#deleteSnapshot}. */
-    boolean delete(long term, long index) throws IOException, InterruptedException {
-        ContentResponse response = http.ask(HttpMethod.DELETE, path(term, index));
+    boolean delete(long group, long term, long index) throws IOException, InterruptedException {
+        ContentResponse response = http.ask(HttpMethod.DELETE, path(group, term, index));
         return switch (response.getStatus()) {
             case HttpStatus.NO_CONTENT_204 -> true;
             case HttpStatus.NOT_FOUND_404 -> false;
@@ -143,12 +200,13 @@ final class SidecarSnapshots {
         };
     }
 
-    private static String path(long term, long index) {
-        return PATH + "/" + name(term, index);
+    private static String path(long group, long term, long index) {
+        return PATH + "/" + name(group, term, index);
     }
 
-    private static String name(long term, long index) {
-        return Long.toUnsignedString(term) + "-" + Long.toUnsignedString(index);
+    private static String name(long group, long term, long index) {
+        return (group == Envelope.NO_GROUP ? "" : Long.toUnsignedString(group) + "-") + Long.toUnsignedString(term)
+                + "-" + Long.toUnsignedString(index);
     }
 
     /** To be called when the sidecar has reported the end of a snapshot. */

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecarclient;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import java.time.Duration;
 import java.util.HashMap;
@@ -14,7 +15,8 @@ import java.util.OptionalLong;
  *
  * @param outbound whether this member sends it
  * @param peer the other end
- * @param id {@code PEER-TERM-INDEX}
+ * @param group unsigned, or {@link Envelope#NO_GROUP}
+ * @param id {@code PEER-TERM-INDEX}, or {@code PEER-GROUP-TERM-INDEX}
  * @param state {@code queued}, {@code resuming}, {@code transferring} or {@code completing}; at the end of an outbound one,
  *     {@code finished} or {@code failed}
  * @param bytes how many the receiver has
@@ -27,6 +29,7 @@ import java.util.OptionalLong;
 public record SnapshotEvent(
         boolean outbound,
         MemberId peer,
+        long group,
         String id,
         String state,
         long bytes,
@@ -45,6 +48,9 @@ public record SnapshotEvent(
         return new SnapshotEvent(
                 outbound,
                 MemberId.parse(field(data, "peer").orElseThrow().getAsString()),
+                field(data, "group")
+                        .map(group -> Long.parseUnsignedLong(group.getAsString()))
+                        .orElse(Envelope.NO_GROUP),
                 field(data, "id").orElseThrow().getAsString(),
                 field(data, "phase")
                         .or(() -> field(data, "state"))

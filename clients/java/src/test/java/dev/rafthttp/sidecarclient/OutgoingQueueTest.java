@@ -14,7 +14,7 @@ class OutgoingQueueTest {
     private final OutgoingQueue queue = new OutgoingQueue();
 
     @Test
-    void shouldTakeNoMoreWhenTooManyWait() throws InterruptedException {
+    void shouldTakeNoMoreWhenTooManyWait() {
         for (int i = 0; i < OutgoingQueue.MAX_MESSAGES; i++) {
             assertThat(queue.offer(message(i, 0))).isEqualTo(Fate.TAKEN);
         }
@@ -42,7 +42,7 @@ class OutgoingQueueTest {
     }
 
     @Test
-    void shouldGiveMessagesInOrderAndNoMoreThanThereIsCapacityForWhenTheyAreTaken() throws InterruptedException {
+    void shouldGiveMessagesInOrderAndNoMoreThanThereIsCapacityForWhenTheyAreTaken() {
         for (int i = 0; i < 10; i++) {
             queue.offer(message(i, 1000));
         }
@@ -56,9 +56,9 @@ class OutgoingQueueTest {
 
     @Test
     void shouldCountWhatItForgetsAndWakeWhoWaitsWhenItIsClosed() {
-        CompletableFuture<List<Message>> waiting = CompletableFuture.supplyAsync(() -> {
+        CompletableFuture<Boolean> waiting = CompletableFuture.supplyAsync(() -> {
             try {
-                return queue.take(1);
+                return queue.await();
             } catch (InterruptedException interrupted) {
                 throw new AssertionError(interrupted);
             }
@@ -66,7 +66,7 @@ class OutgoingQueueTest {
 
         assertThat(queue.close()).isZero();
 
-        assertThat(waiting).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(List.of());
+        assertThat(waiting).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(false);
         assertThat(queue.offer(message(1, 0))).isEqualTo(Fate.CLOSED);
         OutgoingQueue other = new OutgoingQueue();
         other.offer(message(1, 0));

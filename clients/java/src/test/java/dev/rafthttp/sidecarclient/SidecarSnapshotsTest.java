@@ -3,6 +3,9 @@ package dev.rafthttp.sidecarclient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
@@ -30,7 +33,8 @@ class SidecarSnapshotsTest {
     private final URI address = FreeUrls.next();
     private final ScriptedSidecar sidecar = new ScriptedSidecar(address);
     private final SidecarHttp http = new SidecarHttp(address, Optional.empty(), Optional.empty());
-    private final SidecarSnapshots snapshots = new SidecarSnapshots(http);
+    private final SidecarSnapshots snapshots =
+            new SidecarSnapshots(http, new GroupReports(message -> RaftCallback.TAKEN, Runnable::run));
     private final byte[] snapshotData = new byte[3_000_000];
 
     @BeforeEach
@@ -47,7 +51,7 @@ class SidecarSnapshotsTest {
 
     @Test
     void shouldPostTheFrameAndThenTheSnapshotDataWhenASnapshotIsSent() throws Exception {
-        snapshots.send(MESSAGE, new ByteArrayInputStream(snapshotData));
+        snapshots.send(ofNoGroup(MESSAGE), new ByteArrayInputStream(snapshotData));
 
         ByteArrayOutputStream expected = new ByteArrayOutputStream();
         expected.writeBytes(SidecarClientTest.frames(List.of(MESSAGE)));
@@ -63,7 +67,7 @@ class SidecarSnapshotsTest {
         sidecar.refusesAtOnce = true;
         sidecar.snapshotStatus = status;
 
-        assertThatThrownBy(() -> snapshots.send(MESSAGE, endless()))
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless()))
                 .isInstanceOf(IOException.class)
                 .hasMessage("it answered " + status + ": {\"error\":\"as the test says\"}");
         assertThat(snapshots.takeLost()).as("nothing will be told of it").isEmpty();
@@ -74,7 +78,7 @@ class SidecarSnapshotsTest {
         sidecar.refusesAtOnce = true;
         sidecar.snapshotStatus = 502;
 
-        assertThatThrownBy(() -> snapshots.send(MESSAGE, endless())).hasMessageContaining("502");
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless())).hasMessageContaining("502");
 
         assertThat(snapshots.takeLost()).hasSize(1);
     }
@@ -88,7 +92,7 @@ class SidecarSnapshotsTest {
             }
         });
 
-        assertThatThrownBy(() -> snapshots.send(MESSAGE, broken)).hasMessage("the disk is broken");
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), broken)).hasMessage("the disk is broken");
 
         assertThat(taken()).isEmpty();
     }
@@ -98,7 +102,7 @@ class SidecarSnapshotsTest {
         Message heartbeat =
                 Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
 
-        assertThatThrownBy(() -> snapshots.send(heartbeat, InputStream.nullInputStream()))
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(heartbeat), InputStream.nullInputStream()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("MsgHeartbeat");
     }
@@ -107,7 +111,7 @@ class SidecarSnapshotsTest {
     void shouldSaySoWhenThereIsNoSidecar() {
         sidecar.close();
 
-        assertThatThrownBy(() -> snapshots.send(MESSAGE, endless())).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless())).isInstanceOf(IOException.class);
     }
 
     /** A body as the sidecar saw it; empty, if it was cut off. */
@@ -122,5 +126,9 @@ class SidecarSnapshotsTest {
                 return 0;
             }
         };
+    }
+
+    private static Envelope ofNoGroup(Message message) {
+        return new Envelope(new MemberId(MESSAGE.getTo()), Envelope.NO_GROUP, message);
     }
 }

@@ -14,14 +14,15 @@ class SnapshotEventTest {
     @Test
     void shouldHaveAllFieldsWhenASnapshotIsUnderWay() {
         String json = """
-                {"id":"b-7-9","peer":"b","state":"sending","phase":"resuming","bytes":5,"totalBytes":20,"bytesPerSecond":10,
+                {"id":"b-3-7-9","group":"3","peer":"b","state":"sending","phase":"resuming","bytes":5,"totalBytes":20,"bytesPerSecond":10,
                  "remainingSeconds":1.5,"retries":{"damaged":2},"lastError":"a bit"}""";
 
         assertThat(SnapshotEvent.of(true, JsonParser.parseString(json).getAsJsonObject()))
                 .isEqualTo(new SnapshotEvent(
                         true,
                         MemberId.parse("b"),
-                        "b-7-9",
+                        3,
+                        "b-3-7-9",
                         "resuming",
                         5,
                         OptionalLong.of(20),

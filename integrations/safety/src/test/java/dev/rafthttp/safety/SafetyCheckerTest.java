@@ -451,4 +451,31 @@ class SafetyCheckerTest {
         assertThatThrownBy(() -> new SafetyChecker(0, true, violations::add))
                 .hasMessage("entries is 0, expected more than 0");
     }
+
+    private void leadsGroup(long group, long replica) {
+        checker.saw(
+                group,
+                Message.newBuilder()
+                        .setType(MessageType.MsgHeartbeat)
+                        .setFrom(replica)
+                        .setTo(9)
+                        .setTerm(5)
+                        .build(),
+                0);
+    }
+
+    @Test
+    void shouldKeepGroupsApartAndForgetTheSilentOnesWhenThereAreTooMany() {
+        for (long group = 0; group <= SafetyChecker.MAX_GROUPS + 1; group++) {
+            leadsGroup(group, 1 + group % 2);
+        }
+        assertThat(violations).isEmpty();
+
+        leadsGroup(2, 3);
+        leadsGroup(3, 3);
+        leadsGroup(0, 3);
+        leadsGroup(1, 3);
+
+        assertThat(violations).extracting(SafetyViolation::group).containsExactly(2L, 3L, 0L);
+    }
 }

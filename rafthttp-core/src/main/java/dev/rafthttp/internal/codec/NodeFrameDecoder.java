@@ -2,6 +2,7 @@ package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 
 /** Reads {@link NodeFrames}. A frame with a header goes to the sink as an envelope, any other as on the message stream. */
@@ -78,10 +79,11 @@ public final class NodeFrameDecoder extends AbstractFrameDecoder {
     }
 
     private Envelope envelope(Message message) {
-        try {
-            return NodeFrames.envelope(group, member, message);
-        } catch (IllegalArgumentException e) {
-            throw new CorruptFrameException(frameStart, "the message is " + e.getMessage(), e);
+        long peer = NodeFrames.addressee(group, member, message);
+        if (peer == 0) {
+            throw new CorruptFrameException(
+                    frameStart, "the message is addressed to nobody: expected a member, or a to that is a member's ID");
         }
+        return new Envelope(new MemberId(peer), group, message);
     }
 }

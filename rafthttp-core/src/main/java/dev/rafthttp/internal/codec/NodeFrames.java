@@ -1,9 +1,7 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
-import java.nio.ByteBuffer;
 
 /**
  * The frames between a node and its sidecar: those of the message stream, each of which may have a header before it:
@@ -42,34 +40,16 @@ public final class NodeFrames {
     /** The same frames, in one array. */
     public static byte[] toBytes(Iterable<Envelope> envelopes) {
         FrameBuffer frames = new FrameBuffer();
-        int size = 0;
-        for (Envelope envelope : envelopes) {
-            encode(envelope, frames);
-            size = Math.addExact(size, size(envelope));
-        }
-        ByteBuffer all = ByteBuffer.allocate(size);
-        for (ByteBuffer piece = frames.next(); piece != null; piece = frames.next()) {
-            all.put(piece);
-        }
-        return all.array();
+        envelopes.forEach(envelope -> encode(envelope, frames));
+        return frames.toBytes();
     }
 
     /**
-     * The envelope that a node has given by numbers.
+     * The member that a node has addressed; 0 if there is none.
      *
-     * @param member 0 for the message's {@code to}
-     * @throws IllegalArgumentException if they name no member, or two. The text follows "is"
+     * @param member 0 for the message's {@code to}. Outside of a group it is not used
      */
-    public static Envelope envelope(long group, long member, Message message) {
-        long peer = member == 0 ? message.getTo() : member;
-        if (peer == 0) {
-            throw new IllegalArgumentException("addressed to nobody: expected a member, or a to that is a member's ID");
-        }
-        if (group == Envelope.NO_GROUP && peer != message.getTo()) {
-            throw new IllegalArgumentException("of no group, and has member " + Long.toUnsignedString(member)
-                    + " but to " + Long.toUnsignedString(message.getTo())
-                    + ": expected a group from 1, or the same ID in both");
-        }
-        return new Envelope(new MemberId(peer), group, message);
+    public static long addressee(long group, long member, Message message) {
+        return group == Envelope.NO_GROUP || member == 0 ? message.getTo() : member;
     }
 }

@@ -19,7 +19,7 @@ import java.util.Set;
  *
  * <p>Any thread; guarded by its own lock. A group without messages takes no memory, and the steady state allocates nothing.
  */
-final class GroupQueue {
+public final class GroupQueue {
     /** What a group may send in one turn. */
     private static final int QUANTUM_BYTES = 16 << 10;
 
@@ -52,7 +52,7 @@ final class GroupQueue {
         private boolean hasGrown;
     }
 
-    GroupQueue(int maxMessagesOfGroup, long maxBytes) {
+    public GroupQueue(int maxMessagesOfGroup, long maxBytes) {
         this.maxMessagesOfGroup = maxMessagesOfGroup;
         this.maxBytes = maxBytes;
     }
@@ -67,7 +67,7 @@ final class GroupQueue {
     }
 
     /** Adds a message, or returns false if its group has no room for it. */
-    boolean offer(Envelope envelope) {
+    public boolean offer(Envelope envelope) {
         long room = roomFor(sizeOf(envelope));
         synchronized (this) {
             Flow flow = flows.get(envelope.group());
@@ -101,7 +101,7 @@ final class GroupQueue {
      *
      * @param enoughBytes no further message is taken after so many, by {@link GroupFrames#cost} or a little more
      */
-    synchronized void poll(Queue<Envelope> into, int maxMessages, long enoughBytes) {
+    public synchronized void poll(Queue<Envelope> into, int maxMessages, long enoughBytes) {
         int taken = 0;
         long left = enoughBytes;
         while (taken < maxMessages && left > 0 && !active.isEmpty()) {
@@ -137,7 +137,7 @@ final class GroupQueue {
     }
 
     /** Takes all messages, also those of paused groups. */
-    synchronized Queue<Envelope> drain() {
+    public synchronized Queue<Envelope> drain() {
         Queue<Envelope> all = new ArrayDeque<>();
         pause(Set.of());
         poll(all, Integer.MAX_VALUE, Long.MAX_VALUE);
@@ -151,7 +151,7 @@ final class GroupQueue {
         parked.clear();
     }
 
-    int messages() {
+    public int messages() {
         return messages;
     }
 

@@ -19,6 +19,18 @@ public final class Durations {
         return read(name, text, false, errors);
     }
 
+    /** Reads a delay from 0 to a second. Zero if the text is null, or is invalid and added to the errors. */
+    public static Duration readDelay(String name, @Nullable String text, ValidationErrors errors) {
+        if (text == null || text.strip().matches("0(ms|s)?")) {
+            return Duration.ZERO;
+        }
+        Optional<Duration> delay = read(name, text, new ValidationErrors()).filter(time -> time.toMillis() <= 1000);
+        if (delay.isEmpty()) {
+            errors.add(name, text, "0, or a number with a unit, ms or s, up to 1s");
+        }
+        return delay.orElse(Duration.ZERO);
+    }
+
     /** As {@link #read(String, String, ValidationErrors)}, but also in hours, and of any length. */
     public static Optional<Duration> readAge(String name, @Nullable String text, ValidationErrors errors) {
         return read(name, text, true, errors);

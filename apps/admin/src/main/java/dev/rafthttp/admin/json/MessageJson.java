@@ -80,9 +80,9 @@ public final class MessageJson {
         long group = takeNumber(json, "group");
         long member = takeNumber(json, "member");
         Message message = parse(json);
-        return group == Envelope.NO_GROUP && member == 0
+        return group == Envelope.NO_GROUP
                 ? Routed.of(message)
-                : Routed.sentBy(sender, NodeFrames.envelope(group, member, message));
+                : new Routed(group, sender.value(), NodeFrames.addressee(group, member, message), message);
     }
 
     /** Removes a field, and returns its value; 0 if there is none. */

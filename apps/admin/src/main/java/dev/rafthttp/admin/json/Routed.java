@@ -4,6 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
+import java.math.BigInteger;
 
 /**
  * A message with its group and the members at both ends, as those see it who watch or disturb the traffic.
@@ -38,11 +39,11 @@ public record Routed(long group, long from, long to, Message message) {
      * @throws IllegalArgumentException if it is no decimal number below 2^64
      */
     public static long parseGroup(String decimal) {
-        try {
-            return Long.parseUnsignedLong(decimal);
-        } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("group " + decimal + ": expected a decimal number below 2^64", e);
+        if (!decimal.matches("0|[1-9][0-9]{0,19}") || new BigInteger(decimal).bitLength() > Long.SIZE) {
+            throw new IllegalArgumentException(
+                    "group " + decimal + ": expected a decimal number below 2^64, without padding");
         }
+        return Long.parseUnsignedLong(decimal);
     }
 
     public boolean isInGroup() {

@@ -14,6 +14,7 @@ import java.util.Optional;
  */
 public record SnapshotDocument(
         String direction,
+        Optional<String> group,
         String term,
         String index,
         String state,
@@ -29,6 +30,7 @@ public record SnapshotDocument(
         progress.retries().forEach((reason, count) -> retries.put(reason.label(), count));
         return new SnapshotDocument(
                 progress.outbound() ? "to" : "from",
+                Documents.group(progress.group()),
                 Long.toUnsignedString(progress.term()),
                 Long.toUnsignedString(progress.index()),
                 progress.state().label(),

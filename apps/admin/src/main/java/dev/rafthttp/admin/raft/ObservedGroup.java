@@ -41,6 +41,7 @@ final class ObservedGroup {
 
     private final long id;
     private final Timeline timeline;
+    private final Load load;
     private long seenAt;
 
     private @Nullable MemberId leader;
@@ -84,12 +85,17 @@ final class ObservedGroup {
     ObservedGroup(long id, Timeline timeline, long now) {
         this.id = id;
         this.timeline = timeline;
+        this.load = new Load(now);
         this.seenAt = now;
         this.leaderHeardAt = now;
     }
 
     long id() {
         return id;
+    }
+
+    synchronized RaftStatus.Busy load(long now) {
+        return load.status(id, now);
     }
 
     synchronized long seenAt() {
@@ -111,6 +117,7 @@ final class ObservedGroup {
     /** Takes a message that {@linkplain #isTelling is telling}. */
     synchronized void saw(long from, long to, Message message, long now) {
         seenAt = now;
+        load.add(message.getSerializedSize(), now);
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
             case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message, now);

@@ -153,6 +153,7 @@ public final class RaftObserver {
 
     private RaftStatus.Groups summary(List<ObservedGroup.View> all, Links.View members) {
         return new RaftStatus.Groups(
+                all.size() - 1,
                 states(all),
                 untracked.sum(),
                 leaders(all, members),
@@ -174,7 +175,19 @@ public final class RaftObserver {
                                         follower.lagSeconds().orElseThrow())))
                         .sorted(Comparator.comparingDouble(Lag::lagSeconds).reversed())
                         .limit(TOP)
-                        .toList());
+                        .toList(),
+                busiest());
+    }
+
+    private List<RaftStatus.Busy> busiest() {
+        long now = clock.getAsLong();
+        return groups.all().stream()
+                .map(group -> group.load(now))
+                .filter(load -> load.messagesPerSecond() > 0)
+                .sorted(Comparator.comparingLong(RaftStatus.Busy::bytesPerSecond)
+                        .reversed())
+                .limit(TOP)
+                .toList();
     }
 
     private static Map<State, Integer> states(List<ObservedGroup.View> all) {

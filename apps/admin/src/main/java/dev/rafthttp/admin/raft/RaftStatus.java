@@ -134,17 +134,24 @@ public record RaftStatus(
     /**
      * A summary of all groups.
      *
+     * @param count how many groups have had a message in the last five minutes, not counting group 0
      * @param untrackedMessages messages that were ignored, because there were too many groups
      * @param leaders how many groups each member leads
      * @param withoutLeader the groups that have been without one for longest
      * @param mostLag the followers that have lagged for longest
+     * @param busiest the groups with the most bytes
      */
     public record Groups(
+            int count,
             Map<State, Integer> states,
             long untrackedMessages,
             Map<MemberId, Integer> leaders,
             List<Leaderless> withoutLeader,
-            List<Lag> mostLag) {}
+            List<Lag> mostLag,
+            List<Busy> busiest) {}
+
+    /** The appends, heartbeats and votes of a group with their responses, in both directions, over the last 5 to 10 s. */
+    public record Busy(String group, long bytesPerSecond, double messagesPerSecond) {}
 
     /** A group without a leader. */
     public record Leaderless(String group, Optional<MemberId> lastLeader, double silentSeconds) {}

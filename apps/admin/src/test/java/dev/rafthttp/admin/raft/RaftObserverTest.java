@@ -255,14 +255,21 @@ class RaftObserverTest extends ObserverFixture {
         send(-1, C, A, message(MsgVote, 1));
         pass(2_000);
 
-        assertThat(observer.status().groups())
-                .contains(new Groups(
+        Groups groups = observer.status().groups().orElseThrow();
+        assertThat(groups.busiest()).hasSize(10).first().returns("7", RaftStatus.Busy::group);
+        assertThat(groups)
+                .isEqualTo(new Groups(
+                        91,
                         Map.of(State.LED, 90, State.QUIET, 0, State.LEADERLESS, 1),
                         0,
                         Map.of(A, 60, B, 30, C, 0),
                         List.of(new Leaderless("18446744073709551615", Optional.empty(), 2)),
-                        List.of(new Lag("7", C, 4, 2))));
+                        List.of(new Lag("7", C, 4, 2)),
+                        groups.busiest()));
         assertThat(observer.status().state()).isEqualTo(State.UNKNOWN);
+
+        pass(10_000);
+        assertThat(observer.status().groups().orElseThrow().busiest()).isEmpty();
 
         pass(300_000);
         assertThat(observer.status().groups()).isEmpty();

@@ -1,7 +1,9 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -24,6 +26,10 @@ final class CaptureReader implements FrameDecoder.FrameSink {
 
     private final Printer printer;
 
+    // The members at the ends of the stream, which frames of groups leave out; 0 if they are not known.
+    private final long writer;
+    private final long reader;
+
     /** The offset of the next frame to be printed. */
     private long frameStart;
 
@@ -38,7 +44,7 @@ final class CaptureReader implements FrameDecoder.FrameSink {
          * @param offset the offset of its frame
          * @param bytes the size of its frame
          */
-        void message(long offset, Message message, long bytes);
+        void message(long offset, Routed routed, long bytes);
 
         /** Prints a link heartbeat. */
         void linkHeartbeat(long offset, long bytes);
@@ -51,10 +57,12 @@ final class CaptureReader implements FrameDecoder.FrameSink {
     }
 
     CaptureReader(InputStream in, FrameDecoder decoder, Printer printer) {
-        this(in, decoder, decoder, printer);
+        this(in, decoder, decoder, printer, 0, 0);
     }
 
-    CaptureReader(InputStream in, FrameDecoder outer, FrameDecoder decoder, Printer printer) {
+    CaptureReader(InputStream in, FrameDecoder outer, FrameDecoder decoder, Printer printer, long writer, long reader) {
+        this.writer = writer;
+        this.reader = reader;
         this.in = in;
         this.outer = outer;
         this.decoder = decoder;
@@ -119,8 +127,18 @@ final class CaptureReader implements FrameDecoder.FrameSink {
 
     @Override
     public boolean message(Message message, int encodedBytes) {
-        type = message.getType();
-        printer.message(frameStart, message, decoder.offset() - frameStart);
+        return print(Routed.of(message));
+    }
+
+    /** Of the heartbeats that one frame repeats, the first has its bytes, and the others have 0. */
+    @Override
+    public boolean envelope(Envelope envelope, int encodedBytes) {
+        return print(new Routed(envelope.group(), writer, reader, envelope.message()));
+    }
+
+    private boolean print(Routed routed) {
+        type = routed.message().getType();
+        printer.message(frameStart, routed, decoder.offset() - frameStart);
         frameStart = decoder.offset();
         return true;
     }

@@ -8,9 +8,12 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
+import dev.rafthttp.internal.codec.AbstractFrameDecoder;
 import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.GroupDecoder;
+import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
@@ -57,9 +60,18 @@ public final class DecodeCommand implements Callable<Integer> {
     private static final String RESPONSE = "--response";
     private static final String ZSTD = "zstd";
     private static final List<String> CHECKSUMS = List.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL);
-    private static final List<String> TOKENS =
-            List.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL, ZSTD, Protocol.FULL_ACKS, Protocol.QUIET, "none");
+    private static final List<String> TOKENS = List.of(
+            Protocol.CRC32C,
+            Protocol.CRC32C_OPTIONAL,
+            ZSTD,
+            Protocol.FULL_ACKS,
+            Protocol.QUIET,
+            Protocol.GROUPS,
+            "none");
     private static final String STANDARD_INPUT = "-";
+
+    /** Never printed: the sender is what --remote says, or not told. */
+    private static final MemberId ANY_SENDER = new MemberId(1);
 
     private final ValidationErrors errors;
     private final InputStream in;
@@ -80,13 +92,11 @@ public final class DecodeCommand implements Callable<Integer> {
     @Option(
             names = LOCAL,
             paramLabel = "HEX",
-            description = "with msgappv2, the member that read it, which short frames leave out (default: not told)")
+            description =
+                    "the member that read it, which short frames and those of groups leave out (default: not told)")
     private @Nullable String local;
 
-    @Option(
-            names = REMOTE,
-            paramLabel = "HEX",
-            description = "with msgappv2, the member that wrote it (default: not told)")
+    @Option(names = REMOTE, paramLabel = "HEX", description = "the member that wrote it (default: not told)")
     private @Nullable String remote;
 
     @Option(
@@ -122,7 +132,9 @@ public final class DecodeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         log.check(errors);
-        FrameDecoder decoder = decoder();
+        long reader = id(LOCAL, local);
+        long writer = id(REMOTE, remote);
+        AbstractFrameDecoder decoder = decoder(reader, writer);
         List<String> given = givenExtensions();
         if (capture == null) {
             errors.missing("FILE", "a captured body, or - for standard input");
@@ -141,8 +153,12 @@ public final class DecodeCommand implements Callable<Integer> {
                 throw new IOException("its request offers checksums or compression, and only the response says which"
                         + " are in use: give " + RESPONSE + " or " + EXTENSIONS);
             }
-            try (FrameDecoder outer = hasBlocks(given) ? blocks(decoder, given) : decoder) {
-                new CaptureReader(body, outer, decoder, printer).readFrames();
+            // An offer is enough, because ordinary frames stay what they are.
+            boolean hasGroups =
+                    given.contains(Protocol.GROUPS) || body.extensions().contains(Protocol.GROUPS);
+            FrameDecoder frames = hasGroups ? new GroupDecoder(decoder, ANY_SENDER, GroupFrames.MAX_SLOTS) : decoder;
+            try (FrameDecoder outer = hasBlocks(given) ? blocks(frames, given) : frames) {
+                new CaptureReader(body, outer, frames, printer, writer, reader).readFrames();
             }
             return 0;
         } catch (IOException | CorruptFrameException | FrameTooLargeException e) {
@@ -210,9 +226,7 @@ public final class DecodeCommand implements Callable<Integer> {
         return e instanceof IOException ? "cannot be read: " + e.getMessage() : String.valueOf(e.getMessage());
     }
 
-    private FrameDecoder decoder() {
-        long reader = id(LOCAL, local);
-        long writer = id(REMOTE, remote);
+    private AbstractFrameDecoder decoder(long reader, long writer) {
         if (stream == null || !List.of(MSGAPP, MESSAGE, SNAPSHOT).contains(stream)) {
             String expected = String.join(", ", MSGAPP, MESSAGE) + " or " + SNAPSHOT;
             if (stream == null) {

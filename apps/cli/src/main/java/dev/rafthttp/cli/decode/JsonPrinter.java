@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import java.io.PrintWriter;
 
 /**
@@ -16,18 +16,18 @@ final class JsonPrinter implements CaptureReader.Printer {
     }
 
     @Override
-    public void message(long offset, Message message, long bytes) {
-        line(offset, bytes, "message", MessageJson.print(message));
+    public void message(long offset, Routed routed, long bytes) {
+        line(offset, bytes, MessageJson.fields(routed));
     }
 
     @Override
     public void linkHeartbeat(long offset, long bytes) {
-        line(offset, bytes, "linkHeartbeat", "true");
+        line(offset, bytes, "\"linkHeartbeat\":true");
     }
 
     @Override
     public void snapshotData(long offset, long bytes) {
-        line(offset, bytes, "snapshotData", "true");
+        line(offset, bytes, "\"snapshotData\":true");
     }
 
     @Override
@@ -35,7 +35,7 @@ final class JsonPrinter implements CaptureReader.Printer {
         return !out.checkError();
     }
 
-    private void line(long offset, long bytes, String what, String value) {
-        out.printf("{\"offset\":%d,\"bytes\":%d,\"%s\":%s}%n", offset, bytes, what, value);
+    private void line(long offset, long bytes, String fields) {
+        out.printf("{\"offset\":%d,\"bytes\":%d,%s}%n", offset, bytes, fields);
     }
 }

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import java.io.PrintWriter;
 
 /** Prints one line for each frame, in columns. */
@@ -13,8 +13,8 @@ final class LinePrinter implements CaptureReader.Printer {
     }
 
     @Override
-    public void message(long offset, Message message, long bytes) {
-        line(offset, MessageText.line(message, bytes));
+    public void message(long offset, Routed routed, long bytes) {
+        line(offset, MessageText.line(routed, bytes));
     }
 
     @Override

@@ -1,12 +1,12 @@
 package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.trace.TraceFiles;
 import dev.rafthttp.cli.trace.TraceReader;
-import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -71,8 +71,8 @@ public final class PrintCommand implements Callable<Integer> {
     /** In the place of the offset stands the number of the line. */
     private record PrintingSink(CaptureReader.Printer printer, PrintStream err) implements TraceReader.Sink {
         @Override
-        public boolean message(long line, Instant time, Message message) {
-            printer.message(line, message, message.getSerializedSize());
+        public boolean message(long line, Instant time, Routed routed) {
+            printer.message(line, routed, routed.message().getSerializedSize());
             return printer.isRead();
         }
 

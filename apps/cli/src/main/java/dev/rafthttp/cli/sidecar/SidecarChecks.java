@@ -93,6 +93,8 @@ public final class SidecarChecks {
                 .withSnapshotBytes(LimitOptions.size(
                         SidecarFlags.MAX_SNAPSHOT_DIR_BYTES, flags.limits.maxSnapshotDirBytes, Long.MAX_VALUE, errors));
         Optional<URI> forwardProxy = flags.network.forwardProxy(errors);
+        Duration coalescing =
+                Durations.readDelay(SidecarFlags.HEARTBEAT_COALESCING, flags.peering.heartbeatCoalescing, errors);
         Experiment experiment = flags.experiment.check(errors);
         errors.throwIfAny();
         Identity who = identity.orElseThrow();
@@ -105,6 +107,7 @@ public final class SidecarChecks {
                 peers(who, dialect.orElseThrow()),
                 tls,
                 forwardProxy,
+                coalescing,
                 dialect.orElseThrow(),
                 version.orElseThrow(),
                 listenNode.orElseThrow(),

@@ -24,6 +24,7 @@ public final class SidecarFlags {
     static final String PEER_DIALECT = "--peer-dialect";
     static final String SERVER_VERSION = "--server-version";
     static final String LISTEN_PEER_URLS = "--listen-peer-urls";
+    static final String HEARTBEAT_COALESCING = "--peer-heartbeat-coalescing";
     static final String CALLBACK_URL = "--callback-url";
     static final String UNKNOWN_TYPES = "--deliver-unknown-types";
     static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
@@ -94,6 +95,13 @@ public final class SidecarFlags {
                 defaultValue = "3.6.0",
                 description = "the etcd version to announce; among etcd members, theirs (default 3.6.0)")
         String serverVersion = "";
+
+        @Option(
+                names = HEARTBEAT_COALESCING,
+                paramLabel = "TIME",
+                description =
+                        "how long the heartbeat of one of many Raft groups may wait to share a write with others, up to 1s (default 0)")
+        @Nullable String heartbeatCoalescing;
     }
 
     static final class Api extends ApiOptions {

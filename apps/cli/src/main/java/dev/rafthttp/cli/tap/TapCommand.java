@@ -3,6 +3,7 @@ package dev.rafthttp.cli.tap;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Option;
 public final class TapCommand implements Callable<Integer> {
     private static final String FROM = "--from";
     private static final String TO = "--to";
+    private static final String GROUP = "--group";
     private static final String TYPE = "--type";
 
     private final ValidationErrors errors;
@@ -55,6 +57,9 @@ public final class TapCommand implements Callable<Integer> {
 
     @Option(names = TO, paramLabel = "MEMBER", description = "only messages to this member")
     private @Nullable String to;
+
+    @Option(names = GROUP, paramLabel = "ID", description = "only messages of this Raft group, in decimal")
+    private @Nullable String group;
 
     @Option(names = TYPE, paramLabel = "TYPE", description = "only messages of this type, such as MsgApp")
     private @Nullable String type;
@@ -75,12 +80,14 @@ public final class TapCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         log.check(errors).apply(new LogNames());
+        Values.parse(GROUP, group, Routed::parseGroup, "a decimal number below 2^64", errors);
         Values.parse(TYPE, type, MessageType::valueOf, "a message type of raftpb, such as MsgApp", errors);
         try (TapClient client = source.connect(json, errors)) {
             MemberNames names = MemberNames.of(client.status());
             client.filter("from", id(FROM, from, names));
             client.filter("to", id(TO, to, names));
             errors.throwIfAny();
+            client.filter("group", group);
             client.filter("type", type);
             client.read(stop, lines -> print(lines, names));
             return 0;

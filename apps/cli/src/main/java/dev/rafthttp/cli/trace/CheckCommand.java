@@ -1,10 +1,10 @@
 package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyReport;
 import java.io.IOException;
@@ -77,8 +77,8 @@ public final class CheckCommand implements Callable<Integer> {
         }
 
         @Override
-        public boolean message(long line, Instant time, Message message) {
-            checker.saw(message, time.toEpochMilli());
+        public boolean message(long line, Instant time, Routed routed) {
+            checker.saw(routed.group(), routed.message(), time.toEpochMilli());
             return true;
         }
 

@@ -1,11 +1,14 @@
 package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.Lane;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.GroupEncoder;
+import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.raftpb.Message;
@@ -50,8 +53,9 @@ final class Estimate implements TraceReader.Sink, AutoCloseable {
     }
 
     @Override
-    public boolean message(long line, Instant time, Message message) throws IOException {
-        Route route = new Route(message.getFrom(), message.getTo(), Lane.of(message.getType()));
+    public boolean message(long line, Instant time, Routed routed) throws IOException {
+        Message message = routed.message();
+        Route route = new Route(routed.from(), routed.to(), routed.lane());
         if (route.lane() == Lane.PIPELINE) {
             snapshots++;
             return true;
@@ -62,7 +66,7 @@ final class Estimate implements TraceReader.Sink, AutoCloseable {
         hasEntryData |= message.getEntriesList().stream()
                 .anyMatch(entry -> !entry.getData().isEmpty());
         long nanos = TimeUnit.SECONDS.toNanos(time.getEpochSecond()) + time.getNano();
-        streams.computeIfAbsent(route, key -> new EncodedStream(key, nanos)).write(message, nanos);
+        streams.computeIfAbsent(route, key -> new EncodedStream(key, nanos)).write(routed, nanos);
         return true;
     }
 
@@ -96,6 +100,7 @@ final class Estimate implements TraceReader.Sink, AutoCloseable {
 
     private final class EncodedStream {
         private final FrameEncoder encoder;
+        private final GroupEncoder groups;
         private final BlockEncoder blocks = new BlockEncoder(true, Optional.of(compression));
         private final CompressionPolicy policy;
         private final Count count = new Count();
@@ -104,11 +109,17 @@ final class Estimate implements TraceReader.Sink, AutoCloseable {
             encoder = route.lane() == Lane.MSGAPP
                     ? new MsgAppV2Encoder(route.from(), route.to(), FrameLimits.DEFAULT)
                     : new MessageEncoder();
+            groups = new GroupEncoder(encoder, GroupFrames.MAX_SLOTS);
             policy = new CompressionPolicy(nanos);
         }
 
-        void write(Message message, long nanos) throws IOException {
-            encoder.encode(message, frames);
+        void write(Routed routed, long nanos) throws IOException {
+            if (routed.isInGroup()) {
+                groups.encode(routed.group(), routed.message(), frames);
+                groups.flush(frames);
+            } else {
+                encoder.encode(routed.message(), frames);
+            }
             long before = frames.size();
             long after = 0;
             for (ByteBuffer piece = frames.next(); piece != null; piece = frames.next()) {

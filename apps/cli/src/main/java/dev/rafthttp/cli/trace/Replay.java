@@ -1,11 +1,11 @@
 package dev.rafthttp.cli.trace;
 
-import dev.rafthttp.raftpb.Message;
-import java.io.ByteArrayOutputStream;
+import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.NodeFrames;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CountDownLatch;
@@ -21,7 +21,7 @@ final class Replay implements TraceReader.Sink {
     private final boolean isFast;
     private final PrintStream err;
     private final CountDownLatch stop;
-    private final ByteArrayOutputStream due = new ByteArrayOutputStream();
+    private final FrameBuffer due = new FrameBuffer();
     private @Nullable Instant firstTime;
     private long startNanos;
     private long sent;
@@ -39,16 +39,14 @@ final class Replay implements TraceReader.Sink {
     }
 
     @Override
-    public boolean message(long line, Instant time, Message message) throws IOException {
-        if (!target.wants(message)) {
+    public boolean message(long line, Instant time, Routed routed) throws IOException {
+        if (!target.wants(routed)) {
             return stop.getCount() > 0;
         }
         if (!isFast && isStoppedBefore(time)) {
             return false;
         }
-        byte[] bytes = message.toByteArray();
-        due.writeBytes(ByteBuffer.allocate(Long.BYTES).putLong(bytes.length).array());
-        due.writeBytes(bytes);
+        NodeFrames.encode(target.envelope(routed), due);
         sent++;
         if (due.size() > MAX_POST_BYTES) {
             flush();
@@ -80,8 +78,8 @@ final class Replay implements TraceReader.Sink {
             return;
         }
         try {
-            dropped += target.post(due.toByteArray());
-            due.reset();
+            dropped += target.post(due.toBytes());
+            due.clear();
         } catch (InterruptedException e) {
             throw interrupted();
         } catch (IOException e) {

@@ -3,8 +3,9 @@ package dev.rafthttp.cli.trace;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,14 +59,20 @@ final class ReplayTarget {
     }
 
     /** Whether a message is for this target. */
-    boolean wants(Message message) {
-        return member.value() == (isSidecar ? message.getFrom() : message.getTo());
+    boolean wants(Routed routed) {
+        return member.value() == (isSidecar ? routed.from() : routed.to());
+    }
+
+    /** A message that is for this target, with the member at the other end, which only the frame of a group has. */
+    Envelope envelope(Routed routed) {
+        MemberId peer = routed.isInGroup() ? new MemberId(isSidecar ? routed.to() : routed.from()) : member;
+        return new Envelope(peer, routed.group(), routed.message());
     }
 
     /**
      * Posts messages.
      *
-     * @param frames as in the message stream
+     * @param frames as between a node and its sidecar
      * @return how many of them a sidecar has dropped
      * @throws IOException if they are refused
      */

@@ -3,7 +3,9 @@ package dev.rafthttp.cli.trace;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -27,7 +29,7 @@ public final class TraceReader {
          * @param line its number, from 1
          * @return whether to go on
          */
-        boolean message(long line, Instant time, Message message) throws IOException;
+        boolean message(long line, Instant time, Routed routed) throws IOException;
 
         /**
          * Something is missing here.
@@ -81,7 +83,7 @@ public final class TraceReader {
 
     private static boolean take(long number, JsonObject json, Sink sink) throws IOException {
         Instant time;
-        Message message;
+        Routed routed;
         try {
             if (json.has("missed")) {
                 sink.gap(json.get("missed").getAsLong() + " messages are missing at line " + number
@@ -92,13 +94,30 @@ public final class TraceReader {
                 throw new IOException("line " + number + " has neither a message nor the number of missed ones");
             }
             time = Instant.parse(json.get("time").getAsString());
-            message = MessageJson.parse(
-                    ByteBuffer.wrap(json.get("message").toString().getBytes(StandardCharsets.UTF_8)));
+            routed = routed(
+                    json,
+                    MessageJson.parse(
+                            ByteBuffer.wrap(json.get("message").toString().getBytes(StandardCharsets.UTF_8))));
         } catch (IllegalArgumentException | IllegalStateException | DateTimeException e) {
             throw new IOException("line " + number + ": " + e.getMessage(), e);
         } catch (UnsupportedOperationException e) {
             throw new IOException("line " + number + ": an object instead of a number or a time", e);
         }
-        return sink.message(number, time, message);
+        return sink.message(number, time, routed);
+    }
+
+    private static Routed routed(JsonObject line, Message message) {
+        long group = line.has("group") ? Routed.parseGroup(line.get("group").getAsString()) : 0;
+        if (group == 0) {
+            return Routed.of(message);
+        }
+        if (!line.has("from") || !line.has("to")) {
+            throw new IllegalArgumentException("it has a group, but not the members from and to");
+        }
+        return new Routed(
+                group,
+                MemberId.parse(line.get("from").getAsString()).value(),
+                MemberId.parse(line.get("to").getAsString()).value(),
+                message);
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.cli.decode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
@@ -105,7 +106,7 @@ class CaptureReaderTest {
         private boolean read = true;
 
         @Override
-        public void message(long offset, Message message, long bytes) {
+        public void message(long offset, Routed message, long bytes) {
             messages++;
             messageBytes += bytes;
         }

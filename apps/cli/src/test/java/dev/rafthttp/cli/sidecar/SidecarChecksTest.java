@@ -245,6 +245,20 @@ class SidecarChecksTest {
     }
 
     @Test
+    void shouldCoalesceHeartbeatsOnlyWhenADelayOfUpToASecondIsGiven() {
+        flags.member.name = "a";
+        flags.member.initialCluster = "a=http://127.0.0.1:11380";
+        assertThat(conclude().heartbeatCoalescing()).isZero();
+        flags.peering.heartbeatCoalescing = "0";
+        assertThat(conclude().heartbeatCoalescing()).isZero();
+        flags.peering.heartbeatCoalescing = "5ms";
+        assertThat(conclude().heartbeatCoalescing()).hasMillis(5);
+
+        flags.peering.heartbeatCoalescing = "2s";
+        assertInvalids("--peer-heartbeat-coalescing \"2s\": expected 0, or a number with a unit, ms or s, up to 1s");
+    }
+
+    @Test
     void shouldSpeakNoTlsWhenNothingSaysSo() {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";

@@ -3,6 +3,7 @@ package dev.rafthttp.cli.trace;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -40,7 +41,8 @@ class TraceFileTest {
         private final Set<Instant> times = new HashSet<>();
 
         @Override
-        public boolean message(long line, Instant time, Message message) {
+        public boolean message(long line, Instant time, Routed routed) {
+            Message message = routed.message();
             times.add(time);
             indexes.add(message.getIndex());
             return message.getIndex() != ENOUGH;

@@ -2,7 +2,7 @@ package dev.rafthttp.cli.trace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.io.ByteArrayInputStream;
@@ -18,7 +18,7 @@ public class TraceReaderFuzzTest {
 
     private static final TraceReader.Sink ALL = new TraceReader.Sink() {
         @Override
-        public boolean message(long line, Instant time, Message message) {
+        public boolean message(long line, Instant time, Routed routed) {
             assertThat(line).isPositive();
             return true;
         }

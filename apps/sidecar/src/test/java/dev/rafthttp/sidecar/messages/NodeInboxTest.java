@@ -249,4 +249,39 @@ class NodeInboxTest {
                 .isSorted()
                 .contains(sent - 1);
     }
+
+    private boolean putInGroup(long group, MessageType type, int size) {
+        Message message =
+                message(flood.peer, group, size).toBuilder().setType(type).build();
+        return inbox.put(new Envelope(flood.peer, group, message))
+                .toCompletableFuture()
+                .isDone();
+    }
+
+    @Test
+    void shouldAdmitAndServeOtherGroupsWhenOneFloods() {
+        while (putInGroup(1, MessageType.MsgApp, 50_000)) {
+            assertThat(inbox.status().bytes()).isLessThan(BYTES / 2);
+        }
+        take(1);
+
+        for (long group = 2; group < 2 + 5 * MESSAGES; group++) {
+            assertThat(putInGroup(group, group % 2 == 0 ? MessageType.MsgApp : MessageType.MsgHeartbeat, 10))
+                    .isTrue();
+        }
+        other.send(10);
+
+        assertThat(other.isBackpressured()).isFalse();
+        assertThat(take(Integer.MAX_VALUE).subList(0, 5 * MESSAGES + 1))
+                .allMatch(message -> message.getContext().size() == 10);
+    }
+
+    @Test
+    void shouldBoundTheMemoryWhenEachMessageHasAnotherGroup() {
+        long admitted = LongStream.rangeClosed(1, BYTES)
+                .takeWhile(group -> putInGroup(group, MessageType.MsgHeartbeat, 0))
+                .count();
+
+        assertThat(admitted).isBetween(BYTES / 512L, BYTES / 256L);
+    }
 }

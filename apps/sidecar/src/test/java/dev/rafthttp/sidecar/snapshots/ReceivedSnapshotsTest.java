@@ -225,4 +225,23 @@ class ReceivedSnapshotsTest {
     private static SnapshotKey key(long index) {
         return new SnapshotKey(0, TERM, index);
     }
+
+    @Test
+    void shouldKeepTheLatestOfEachGroupUntilItExpiresWhenSpaceIsNeeded() throws IOException {
+        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
+        for (long group : new long[] {0, 7, 8}) {
+            for (long index = 1; index <= 2; index++) {
+                Path file = Files.write(snapshotStore.path(new SnapshotKey(group, TERM, index)), new byte[10]);
+                Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
+            }
+        }
+
+        snapshotStore.evict(Long.MAX_VALUE);
+        assertThat(snapshotStore.list())
+                .extracting(SnapshotKey::of)
+                .containsExactly(key(2), new SnapshotKey(7, TERM, 2), new SnapshotKey(8, TERM, 2));
+
+        snapshotStore.expire(Duration.ofDays(1));
+        assertThat(snapshotStore.list()).isEmpty();
+    }
 }

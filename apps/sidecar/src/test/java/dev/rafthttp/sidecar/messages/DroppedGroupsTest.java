@@ -1,0 +1,58 @@
+package dev.rafthttp.sidecar.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.events.EventLog;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+class DroppedGroupsTest {
+    private final EventLog log = new EventLog();
+    private final Queue<Runnable> scheduled = new ArrayDeque<>();
+    private final DroppedGroups drops = new DroppedGroups(
+            new NodeEvents(log, new MemberId(1), new MemberNames(Map.of())), (task, millis) -> scheduled.add(task));
+
+    private void drop(long group) {
+        drops.add(new MemberId(2), group, DropReason.QUEUE_FULL);
+    }
+
+    private List<Integer> groupsPerEvent() {
+        return log.after(EventLog.Position.START).events().stream()
+                .map(event -> JsonParser.parseString(event.data())
+                        .getAsJsonObject()
+                        .getAsJsonArray("groups")
+                        .size())
+                .toList();
+    }
+
+    @Test
+    void shouldTellTheFirstDropAtOnceAndTheOthersTogetherWhenManyFollow() {
+        for (int i = 0; i < 1000; i++) {
+            drop(7 + i % 3);
+        }
+        assertThat(groupsPerEvent()).containsExactly(1);
+
+        scheduled.remove().run();
+        scheduled.remove().run();
+        assertThat(scheduled).isEmpty();
+        drop(7);
+
+        assertThat(groupsPerEvent()).containsExactly(1, 3, 1);
+    }
+
+    @Test
+    void shouldNameEveryGroupInBoundedEventsWhenThereAreMany() {
+        for (int group = 1; group <= DroppedGroups.MAX_GROUPS + 3; group++) {
+            drop(group);
+        }
+        scheduled.remove().run();
+
+        assertThat(groupsPerEvent()).containsExactly(1, DroppedGroups.MAX_GROUPS, 2);
+    }
+}
