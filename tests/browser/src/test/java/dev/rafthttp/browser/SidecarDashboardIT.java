@@ -18,6 +18,7 @@ import java.io.DataInputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -139,6 +140,56 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible("#events")).not().containsText("has been unreachable");
     }
 
+    /** A message of a group, from a node to its one peer. */
+    private static String inGroup(int group, int member, String type, int index) {
+        return "{\"group\":\"%d\",\"member\":\"%d\",\"type\":\"%s\",\"from\":\"1\",\"to\":\"2\",\"term\":\"3\",\"index\":\"%d\",\"commit\":\"%d\"}\n"
+                .formatted(group, member, type, index, index);
+    }
+
+    @Test
+    void shouldShowLeadersAndTheGroupsThatStandOutWhenThereAreMany() throws Exception {
+        a();
+        attachNodeOfA();
+        b(Optional.empty());
+        lines(nodeB.resolve("/v1/messages"));
+        open(1280, ColorScheme.LIGHT);
+        assertThat(visible(HEADLINE)).hasText("The peer is connected");
+        StringBuilder ofA = new StringBuilder(inGroup(31, 0xb, "MsgVote", 0));
+        StringBuilder ofB = new StringBuilder();
+        for (int group = 1; group <= 20; group++) {
+            ofA.append(inGroup(group, 0xb, "MsgApp", 50).repeat(group == 7 ? 40 : 1));
+            ofB.append(inGroup(group, 0xa, "MsgAppResp", group == 9 ? 8 : 50));
+        }
+        for (int group = 21; group <= 30; group++) {
+            ofB.append(inGroup(group, 0xa, "MsgHeartbeat", 50));
+        }
+
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
+            ask(
+                    "POST",
+                    nodeA.resolve("/v1/messages"),
+                    "application/json",
+                    ofA.toString().getBytes(StandardCharsets.UTF_8));
+            ask(
+                    "POST",
+                    nodeB.resolve("/v1/messages"),
+                    "application/json",
+                    ofB.toString().getBytes(StandardCharsets.UTF_8));
+            assertThat(page.locator("#groups").innerText().replaceAll("\\s+", " "))
+                    .contains(
+                            "31 groups 30 with a leader · 1 without",
+                            "anna 20 bert 10",
+                            "Volume 7 ",
+                            "Last leader For 31 ",
+                            "Time 9 bert 42 ");
+            assertThat(visible(HEADLINE).innerText()).contains("1 group has no leader");
+        });
+        assertThat(visible("#elections")).containsText("Group 31: No winner yet");
+        browser.screenshot("sidecar-1280-groups");
+        page.setViewportSize(400, 900);
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).until(() -> browser.contentWidth() <= 400);
+    }
+
     private void limitSnapshots(int bytesPerSecond) throws Exception {
         HttpRequest put = HttpRequest.newBuilder(nodeA.resolve("/v1/snapshot-rate"))
                 .header("Content-Type", "application/json")
@@ -185,6 +236,7 @@ class SidecarDashboardIT extends SidecarFixture {
             for (ColorScheme scheme : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
                 open(width, scheme);
                 assertThat(visible(HEADLINE)).containsText("The peer is connected");
+                named(AriaRole.LINK, "bert").click();
                 named(AriaRole.BUTTON, "Watch").click();
                 // The tap shows what passes once its request has arrived.
                 await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
@@ -238,6 +290,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(named(AriaRole.COLUMNHEADER, "Peer")).hasCount(1);
         assertThat(named(AriaRole.ROWHEADER, "bert")).hasCount(1);
         assertThat(named(AriaRole.LINK, "bert")).hasCount(1);
+        named(AriaRole.LINK, "bert").click();
         assertThat(named(AriaRole.TABLE, "Lanes")).hasCount(1);
         assertThat(named(AriaRole.BUTTON, "Watch")).hasCount(1);
         assertThat(named(AriaRole.COMBOBOX, "Type")).hasCount(1);

@@ -4,7 +4,7 @@ import { NoToken, document_, events, useToken } from "./api.js";
 import { Chart, PALETTE } from "./charts.js";
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { addEvent, forgetEvents, showEvents } from "./events.js";
-import { isMatrix, showLinks } from "./links.js";
+import { showLinks } from "./links.js";
 import { History, bytesOf, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
 import { showRaft } from "./raft.js";
@@ -102,7 +102,7 @@ function laneColumns(link) {
 /** The link that the user chose or, before that, the first one that is unhealthy, or else the busiest one. A phone waits for the choice. */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
-  if (narrow.matches && isMatrix(cluster)) {
+  if (narrow.matches) {
     return find(location.hash.slice(1));
   }
   const most = (a, b) => (b.sent > a.sent ? b : a);

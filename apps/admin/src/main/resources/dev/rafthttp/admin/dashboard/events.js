@@ -11,12 +11,16 @@ const OF_OUTAGES = new Set(["peer-active", "peer-inactive", "unreachable", "dial
 /** The streams of a member that comes or goes do so within this time. */
 const MARGIN_MILLIS = 6000;
 
-/** For events that repeat: what they are about. */
+const delay = (e) => ["delay", e.peer, e.from, e.to];
+
+/** For events that repeat: what they are about. Only the newest event of a subject is shown. */
 const SUBJECTS = {
-  "lane-detached": (e) => [e.from, e.to].sort(),
-  "message-dropped": (e) => [e.from, e.to, e.type, e.reason],
-  "request-refused": (e) => [e.frontend, e.from, e.request, e.status],
-  "member-contested": (e) => [e.from],
+  "peer-slow": delay,
+  "peer-recovered": delay,
+  "lane-detached": (e) => ["lane", ...[e.from, e.to].sort()],
+  "message-dropped": (e) => ["drop", e.from, e.to, e.type, e.reason],
+  "request-refused": (e) => ["refusal", e.frontend, e.from, e.request, e.status],
+  "member-contested": (e) => ["contest", e.from],
 };
 
 /** The newest first. */
@@ -29,7 +33,7 @@ export function forgetEvents() {
 export function addEvent(kind, data, id) {
   // A relay refuses a stream in this way whenever it cannot reach the member that is asked.
   if (!OF_OUTAGES.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
-    told.unshift({ key: `${kind} ${SUBJECTS[kind]?.(data) ?? id}`, kind, data, at: new Date(data.time ?? Date.now()) });
+    told.unshift({ key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(), kind, data, at: new Date(data.time ?? Date.now()) });
     told.length = Math.min(told.length, MOST_EVENTS);
   }
 }

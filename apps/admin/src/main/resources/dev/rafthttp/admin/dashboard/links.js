@@ -5,7 +5,7 @@ import { showTable, stated, text } from "./table.js";
 import { ago, count, duration, rate } from "./words.js";
 
 /** The list of four members would have twelve rows. On a phone, six are too many. */
-export function isMatrix({ self, members }) {
+function isMatrix({ self, members }) {
   return !self && members.length > (narrow.matches ? 2 : 3);
 }
 

@@ -2,7 +2,7 @@
 
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
-import { count, list, plural, rate, span, time } from "./words.js";
+import { bytes, count, list, plural, rate, span, time } from "./words.js";
 
 const known = (value, format) => (value === undefined ? "–" : format(value));
 
@@ -93,7 +93,7 @@ function votes({ candidate, term, preVote, granted, rejected, unanswered }, name
 function linksBefore({ before, started }, name) {
   const phrases = [...new Set(before.map((each) => each.change))].map((change) => {
     const same = before.filter((each) => each.change === change);
-    const ends = [...new Set(same.map((each) => [name(each.from), name(each.to)].sort().join(" ↔ ")))];
+    const ends = [...new Set(same.map((each) => [name(each.from), name(each.to)].sort().join("\u00a0↔\u00a0")))];
     const earlier = span((Date.parse(started) - Date.parse(same.at(-1).time)) / 1000);
     return `${list(ends)} ${{ down: "went down", up: "came up", slow: "became slow" }[change]} ${earlier} before`;
   });
@@ -146,6 +146,12 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   const group = { title: "Group", show: text((each) => each.group) };
   const number = (title, of) => ({ title, show: text(of), isNumber: true });
   showList("leaders", [{ title: "Member", show: text((each) => each.name) }, { title: "Leads", show: share, isNumber: true }], members, (each) => each.id);
+  showList(
+    "busiest",
+    [group, number("Messages/s", (each) => rate(each.messagesPerSecond)), number("Volume", (each) => `${bytes(each.bytesPerSecond)}/s`)],
+    groups.busiest,
+    (each) => each.group,
+  );
   showList(
     "leaderless",
     [group, { title: "Last leader", show: text((each) => known(each.lastLeader, nameOf)) }, number("For", (each) => span(each.silentSeconds))],

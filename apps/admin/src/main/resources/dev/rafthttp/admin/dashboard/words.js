@@ -45,7 +45,7 @@ export function withoutExceptions(text) {
   );
 }
 
-const FAILURES = { EOF: "the connection ended", IO: "the connection failed", CLOSEDCHANNEL: "the connection was closed" };
+const FAILURES = { EOF: "unexpected end", HTTPEOF: "unexpected end", IO: "the connection failed", CLOSEDCHANNEL: "the connection was closed" };
 
 function roughly(seconds) {
   if (seconds < 120) {
