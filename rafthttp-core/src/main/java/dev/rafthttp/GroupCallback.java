@@ -34,7 +34,8 @@ public interface GroupCallback extends RaftCallback {
 
     /** Calls {@link #process(Envelope)} with {@link Envelope#NO_GROUP}, and the message's {@code from} as its sender. */
     @Override
-    default CompletionStage<Void> process(Message message) throws Exception {
+    @SuppressWarnings("FunctionalInterfaceMethodChanged") // a lambda gets the same message, in its envelope
+default CompletionStage<Void> process(Message message) throws Exception {
         return process(message, new MemberId(message.getFrom()));
     }
 

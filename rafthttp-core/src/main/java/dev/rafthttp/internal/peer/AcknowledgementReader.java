@@ -24,7 +24,11 @@ public final class AcknowledgementReader {
         this.partial = ByteBuffer.allocate(headBytes);
     }
 
-    /** @throws PeerUnreachableException if an acknowledgement is impossible. The stream must then be closed */
+    /**
+ * Takes the next bytes.
+ *
+ * @throws PeerUnreachableException if an acknowledgement is impossible. The stream must then be closed
+ */
     public void read(ByteBuffer in) {
         while (in.hasRemaining()) {
             if (!partial.put(in.get()).hasRemaining() && !expectsTail()) {

@@ -30,7 +30,11 @@ public record GroupWindow(long read, int size, int slots, Set<Long> paused) {
     /** Instead of the number of paused groups: they are the same as before. */
     private static final int UNCHANGED = -1;
 
-    /** @param before what the stream has last carried; null to list the paused groups in any case */
+    /**
+ * The bytes on the wire.
+ *
+ * @param before what the stream has last carried; null to list the paused groups in any case
+ */
     @SuppressWarnings("ReferenceEquality") // a change makes a new set
     public ByteBuffer encode(@Nullable GroupWindow before) {
         boolean isUnchanged = before != null && before.paused == paused;
