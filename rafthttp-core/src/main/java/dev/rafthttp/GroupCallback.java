@@ -35,7 +35,7 @@ public interface GroupCallback extends RaftCallback {
     /** Calls {@link #process(Envelope)} with {@link Envelope#NO_GROUP}, and the message's {@code from} as its sender. */
     @Override
     @SuppressWarnings("FunctionalInterfaceMethodChanged") // a lambda gets the same message, in its envelope
-default CompletionStage<Void> process(Message message) throws Exception {
+    default CompletionStage<Void> process(Message message) throws Exception {
         return process(message, new MemberId(message.getFrom()));
     }
 

@@ -277,7 +277,8 @@ class RelayTlsIT {
                         JsonParser.parseString(
                                         "{\"name\":\"c\",\"frontend\":\"https://x:1\",\"target\":\"http://x:2\"}")
                                 .getAsJsonObject(),
-                        topology))
+                        topology,
+                        Optional.empty()))
                 .withMessage("target \"http://x:2\": expected https://HOST:PORT; its scheme is not https");
     }
 

@@ -21,7 +21,6 @@ import java.util.function.LongFunction;
 final class GroupReplica {
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
 
-    private final Host host;
     private final RaftNode node;
     private final MicroRaftCallback callback;
 
@@ -35,7 +34,7 @@ final class GroupReplica {
             RaftNodeBuilder options,
             ScheduledExecutorService thread,
             Consumer<GroupReplica> terminated) {
-        this.host = host;
+
         RaftpbMapping mapping = new RaftpbMapping(group, MODELS, host.operations);
         node = options.setGroupId(group)
                 .setModelFactory(MODELS)

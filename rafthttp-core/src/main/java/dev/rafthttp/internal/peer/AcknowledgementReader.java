@@ -25,10 +25,10 @@ public final class AcknowledgementReader {
     }
 
     /**
- * Takes the next bytes.
- *
- * @throws PeerUnreachableException if an acknowledgement is impossible. The stream must then be closed
- */
+     * Takes the next bytes.
+     *
+     * @throws PeerUnreachableException if an acknowledgement is impossible. The stream must then be closed
+     */
     public void read(ByteBuffer in) {
         while (in.hasRemaining()) {
             if (!partial.put(in.get()).hasRemaining() && !expectsTail()) {

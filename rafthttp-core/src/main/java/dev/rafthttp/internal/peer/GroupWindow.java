@@ -31,10 +31,10 @@ public record GroupWindow(long read, int size, int slots, Set<Long> paused) {
     private static final int UNCHANGED = -1;
 
     /**
- * The bytes on the wire.
- *
- * @param before what the stream has last carried; null to list the paused groups in any case
- */
+     * The bytes on the wire.
+     *
+     * @param before what the stream has last carried; null to list the paused groups in any case
+     */
     @SuppressWarnings("ReferenceEquality") // a change makes a new set
     public ByteBuffer encode(@Nullable GroupWindow before) {
         boolean isUnchanged = before != null && before.paused == paused;
