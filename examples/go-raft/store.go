@@ -13,6 +13,8 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+	"rafthttp-example/go-raft/internal/server"
+	"rafthttp-example/go-raft/internal/wal"
 	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )
@@ -22,6 +24,7 @@ const (
 	timeout = 5 * time.Second
 	// There is a snapshot after so many entries. A follower that is a tenth of them behind needs none.
 	snapshotEvery = 1000
+	noGroup       = 0
 )
 
 // A command is what an entry of the log has.
@@ -41,7 +44,8 @@ type state struct {
 type store struct {
 	id      uint64
 	node    raft.Node
-	disk    *disk
+	storage *raft.MemoryStorage
+	wal     *wal.Log
 	members *raftpb.ConfState
 	waiting sync.Map // By the ID of what was proposed, a chan string for the result.
 
@@ -51,11 +55,12 @@ type store struct {
 }
 
 func open(id uint64, urls map[uint64][]string, folder string, join bool) *store {
-	s := &store{id: id, disk: openDisk(folder), state: state{Keys: map[string]string{}, URLs: urls}}
-	s.restore(must(s.disk.Snapshot()))
-	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.disk, Applied: s.applied,
+	s := &store{id: id, storage: raft.NewMemoryStorage(), state: state{Keys: map[string]string{}, URLs: urls}}
+	s.wal = must(wal.Open(folder, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
+	s.restore(must(s.storage.Snapshot()))
+	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
 		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, CheckQuorum: true, PreVote: true}
-	if join || must(s.disk.LastIndex()) > 0 {
+	if join || must(s.storage.LastIndex()) > 0 {
 		s.node = raft.RestartNode(config)
 		return s
 	}
@@ -76,13 +81,12 @@ func (s *store) run(config sidecar.Config) {
 		case <-ticks:
 			s.node.Tick()
 		case ready := <-s.node.Ready():
+			must(0, s.wal.Add(noGroup, ready))
+			must(0, s.wal.Flush())
 			if !raft.IsEmptySnap(ready.Snapshot) {
-				must(0, s.disk.ApplySnapshot(ready.Snapshot))
-				s.disk.shorten(ready.Snapshot)
 				s.restore(ready.Snapshot)
 				s.setPeers(client)
 			}
-			s.disk.write(ready.HardState, ready.Entries, ready.MustSync)
 			client.Send(ready.Messages)
 			isSnapshotDue := false
 			for _, entry := range ready.CommittedEntries {
@@ -94,7 +98,7 @@ func (s *store) run(config sidecar.Config) {
 			}
 			s.node.Advance()
 			// Not earlier: until then Raft may read the committed entries again, when it wants to be elected.
-			if isSnapshotDue || s.applied >= must(s.disk.FirstIndex())+snapshotEvery {
+			if isSnapshotDue || s.applied >= must(s.storage.FirstIndex())+snapshotEvery {
 				s.makeSnapshot()
 			}
 		}
@@ -146,11 +150,11 @@ func (s *store) setPeers(client *etcdraft.Client) {
 }
 
 func (s *store) makeSnapshot() {
-	snapshot := must(s.disk.CreateSnapshot(s.applied, s.members, must(json.Marshal(s.state))))
-	if s.applied >= must(s.disk.FirstIndex())+snapshotEvery/10 {
-		must(0, s.disk.Compact(s.applied-snapshotEvery/10))
+	must(s.storage.CreateSnapshot(s.applied, s.members, must(json.Marshal(s.state))))
+	if s.applied >= must(s.storage.FirstIndex())+snapshotEvery/10 {
+		must(0, s.storage.Compact(s.applied-snapshotEvery/10))
 	}
-	s.disk.shorten(snapshot)
+	must(0, s.wal.Rewrite())
 }
 
 func (s *store) restore(snapshot *raftpb.Snapshot) {
@@ -172,7 +176,7 @@ func (s *store) propose(ctx context.Context, c command) (string, error) {
 
 // changeMember adds a member with a URL, or removes one if that is empty.
 func (s *store) changeMember(ctx context.Context, hex, url string) (string, error) {
-	member, err := parse(hex)
+	member, err := server.ParseID(hex)
 	if err != nil {
 		return "", err
 	}
@@ -205,7 +209,7 @@ func (s *store) await(ctx context.Context, propose func(context.Context, uint64)
 }
 
 func (s *store) transfer(ctx context.Context, hex, _ string) (string, error) {
-	to, err := parse(hex)
+	to, err := server.ParseID(hex)
 	if err == nil {
 		s.node.TransferLeadership(ctx, s.node.Status().Lead, to)
 	}

@@ -1,0 +1,88 @@
+// Package server has what both stores show to the outside: their options, and the way they serve clients.
+package server
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+
+	"rafthttp.dev/sidecar"
+)
+
+// Options are those of the command line.
+type Options struct {
+	Sidecar      sidecar.Config
+	Members      map[uint64][]string
+	Data, Listen string
+}
+
+// ParseOptions reads the command line, also the flags that the caller has defined.
+func ParseOptions() (Options, error) {
+	o := Options{Members: map[uint64][]string{}, Sidecar: sidecar.Config{Stop: func(err error) {
+		log.Print(err)
+		os.Exit(3) // To be started again is no help.
+	}}}
+	id := flag.String("id", "1", "this member's ID, hexadecimal, as its sidecar has it")
+	cluster := flag.String("cluster", "1", "the cluster's ID, hexadecimal")
+	members := flag.String("members", "", "the peer URLs of all sidecars: ID=URL,ID=URL…")
+	flag.StringVar(&o.Sidecar.URL, "node", "http://127.0.0.1:2381", "the sidecar's --listen-node")
+	flag.StringVar(&o.Data, "data", "data", "the folder of the log")
+	flag.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "where clients reach the keys")
+	flag.Parse()
+	var err error
+	if o.Sidecar.Member, err = ParseID(*id); err != nil {
+		return o, fmt.Errorf("--id: %w", err)
+	}
+	if o.Sidecar.Cluster, err = ParseID(*cluster); err != nil {
+		return o, fmt.Errorf("--cluster: %w", err)
+	}
+	for each := range strings.SplitSeq(*members, ",") {
+		hex, url, _ := strings.Cut(each, "=")
+		member, err := ParseID(hex)
+		if err != nil || url == "" {
+			return o, fmt.Errorf("--members has %q: expected ID=URL with a hexadecimal ID", each)
+		}
+		o.Members[member] = []string{url}
+	}
+	return o, nil
+}
+
+// ParseID reads the ID of a member or a cluster.
+func ParseID(hex string) (uint64, error) {
+	id, err := strconv.ParseUint(hex, 16, 64)
+	if err != nil {
+		return 0, fmt.Errorf("the ID is %q: expected 1 to 16 hexadecimal digits", hex)
+	}
+	return id, nil
+}
+
+// A Handler gets the {name} of a path and the body of a request. An error becomes status 503.
+type Handler func(ctx context.Context, name, body string) (string, error)
+
+func (do Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 1<<20))
+	text := ""
+	if err == nil {
+		text, err = do(r.Context(), r.PathValue("name"), string(body))
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	fmt.Fprint(w, text)
+}
+
+// Serve serves clients, with a handler for each pattern of http.ServeMux, until that fails.
+func Serve(address string, handlers map[string]Handler) error {
+	mux := http.NewServeMux()
+	for pattern, handler := range handlers {
+		mux.Handle(pattern, handler)
+	}
+	return http.ListenAndServe(address, mux)
+}

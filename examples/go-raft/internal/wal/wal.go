@@ -1,0 +1,181 @@
+// Package wal is a write-ahead log: one file with all that the Raft groups of a member must not forget.
+//
+// A record is its length, its checksum, the ID of its group, and a raftpb.Message. That has new entries, perhaps a snapshot, and
+// the hard state as its Term, Vote and Commit.
+package wal
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"log"
+	"math"
+	"os"
+	"path/filepath"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+)
+
+const (
+	headerBytes = 8
+	groupBytes  = 8
+)
+
+// A Log keeps the storage of each group equal to its file. It belongs to one goroutine, and must not be used after an error.
+type Log struct {
+	groups   map[uint64]*raft.MemoryStorage
+	path     string
+	file     *os.File
+	size     int
+	pending  []byte
+	mustSync bool
+}
+
+// Open reads the file in a folder into the storage of the groups. If the process ended while it wrote a record, that is cut off.
+func Open(folder string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return nil, err
+	}
+	l := &Log{groups: groups, path: filepath.Join(folder, "log")}
+	rest, err := os.ReadFile(l.path)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	for len(rest) >= headerBytes {
+		length, sum, body := int(binary.BigEndian.Uint32(rest)), binary.BigEndian.Uint32(rest[4:]), rest[headerBytes:]
+		if length < groupBytes || length > len(body) || crc32.ChecksumIEEE(body[:length]) != sum {
+			break
+		}
+		record := &raftpb.Message{}
+		if err = proto.Unmarshal(body[groupBytes:length], record); err == nil {
+			err = l.remember(binary.BigEndian.Uint64(body), record)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s, at byte %d: %w", l.path, l.size, err)
+		}
+		rest = body[length:]
+		l.size += headerBytes + length
+	}
+	if len(rest) > 0 {
+		log.Printf("%s: cutting off %d bytes that are no whole record, at byte %d", l.path, len(rest), l.size)
+	}
+	if l.file, err = os.OpenFile(l.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
+		return nil, err
+	}
+	// The last process may have been killed between a write and its sync.
+	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncFolder(folder))
+}
+
+// Size is that of the file, in bytes.
+func (l *Log) Size() int { return l.size }
+
+// Add takes the snapshot, entries and hard state of a Ready. They are durable after the next Flush.
+func (l *Log) Add(group uint64, ready raft.Ready) error {
+	hasSnapshot := !raft.IsEmptySnap(ready.Snapshot)
+	state := ready.HardState
+	if raft.IsEmptyHardState(state) {
+		if !hasSnapshot && len(ready.Entries) == 0 {
+			return nil
+		}
+		var err error
+		if state, _, err = l.groups[group].InitialState(); err != nil {
+			return err
+		}
+	}
+	l.mustSync = l.mustSync || ready.MustSync || hasSnapshot
+	record := newRecord(state, ready.Snapshot, ready.Entries)
+	return errors.Join(l.encode(group, record), l.remember(group, record))
+}
+
+// Flush writes what was added for all groups, with one write and at most one fsync.
+func (l *Log) Flush() error {
+	if len(l.pending) == 0 {
+		return nil
+	}
+	written, err := l.file.Write(l.pending)
+	if err == nil && l.mustSync {
+		err = l.file.Sync()
+	}
+	l.size, l.pending, l.mustSync = l.size+written, nil, false
+	return err
+}
+
+// Rewrite replaces the file by one that has only the snapshot of each group, and the entries after it.
+func (l *Log) Rewrite() error {
+	l.pending = nil
+	for group, storage := range l.groups {
+		record, err := whole(storage)
+		if err == nil {
+			err = l.encode(group, record)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	file, err := os.OpenFile(l.path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	old := l.file
+	l.file, l.size, l.mustSync = file, 0, true
+	if err := errors.Join(old.Close(), l.Flush()); err != nil {
+		return err
+	}
+	if err := os.Rename(file.Name(), l.path); err != nil {
+		return err
+	}
+	return syncFolder(filepath.Dir(l.path))
+}
+
+func whole(storage *raft.MemoryStorage) (*raftpb.Message, error) {
+	state, _, stateErr := storage.InitialState()
+	snapshot, snapshotErr := storage.Snapshot()
+	last, lastErr := storage.LastIndex()
+	record, err := newRecord(state, snapshot, nil), errors.Join(stateErr, snapshotErr, lastErr)
+	if next := snapshot.GetMetadata().GetIndex() + 1; err == nil && next <= last {
+		record.Entries, err = storage.Entries(next, last+1, math.MaxUint64)
+	}
+	return record, err
+}
+
+func newRecord(state *raftpb.HardState, snapshot *raftpb.Snapshot, entries []*raftpb.Entry) *raftpb.Message {
+	return &raftpb.Message{Term: new(state.GetTerm()), Vote: new(state.GetVote()), Commit: new(state.GetCommit()),
+		Snapshot: snapshot, Entries: entries}
+}
+
+func (l *Log) encode(group uint64, record *raftpb.Message) error {
+	body, err := proto.MarshalOptions{}.MarshalAppend(binary.BigEndian.AppendUint64(nil, group), record)
+	if len(body) > math.MaxUint32 {
+		return fmt.Errorf("a record of group %d has %d bytes, above the limit of 4 GiB", group, len(body))
+	}
+	l.pending = binary.BigEndian.AppendUint32(l.pending, uint32(len(body)))
+	l.pending = binary.BigEndian.AppendUint32(l.pending, crc32.ChecksumIEEE(body))
+	l.pending = append(l.pending, body...)
+	return err
+}
+
+func (l *Log) remember(group uint64, record *raftpb.Message) error {
+	storage := l.groups[group]
+	if storage == nil {
+		return fmt.Errorf("there is a record of group %d, which this member does not have", group)
+	}
+	if !raft.IsEmptySnap(record.Snapshot) {
+		// A storage may begin with the very snapshot that Rewrite has written.
+		if err := storage.ApplySnapshot(record.Snapshot); err != nil && !errors.Is(err, raft.ErrSnapOutOfDate) {
+			return err
+		}
+	}
+	return errors.Join(storage.Append(record.Entries),
+		storage.SetHardState(&raftpb.HardState{Term: record.Term, Vote: record.Vote, Commit: record.Commit}))
+}
+
+func syncFolder(path string) error {
+	folder, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(folder.Sync(), folder.Close())
+}
