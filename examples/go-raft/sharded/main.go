@@ -1,0 +1,42 @@
+// A sharded key-value store: the keys are spread over many groups of go.etcd.io/raft. All groups of a member share one goroutine,
+// one log on disk, and one rafthttp sidecar. docs/your-raft-library.md starts three members.
+package main
+
+import (
+	"flag"
+	"log"
+	"time"
+
+	"rafthttp-example/go-raft/internal/server"
+	"rafthttp.dev/sidecar"
+	"rafthttp.dev/sidecar/etcdraft"
+)
+
+func main() {
+	groups := flag.Uint64("groups", 64, "the number of Raft groups; the same on all members, and for ever")
+	electionTimeout := flag.Duration("election-timeout", time.Second, "how long a follower waits for a heartbeat, at least")
+	options := must(server.ParseOptions())
+	if *electionTimeout < 2*tick {
+		log.Fatalf("--election-timeout is %v: expected %v or more", *electionTimeout, 2*tick)
+	}
+	layout := must(newLayout(*groups, options.Sidecar.Member, options.Members))
+	must(0, layout.pin(options.Data))
+	s := open(layout, options.Data, int(*electionTimeout/tick))
+	client := must(etcdraft.StartGroups(options.Sidecar, s))
+	client.SetPeers(sidecar.Peers{URLs: options.Members})
+	go s.run(client)
+	log.Fatal(server.Serve(options.Listen, map[string]server.Handler{
+		"PUT /kv/{name}": s.put,
+		"GET /kv/{name}": s.get,
+		"GET /kv/{$}":    s.getAll,
+		"GET /status":    s.status,
+	}))
+}
+
+// must ends the process if there is an error. A member whose disk fails must not go on.
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
