@@ -70,7 +70,7 @@ final class RelayChecks {
         this.frontends = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, errors);
         this.targets = NamedValues.peerUrls(RelayFlags.TARGETS, flags.peering.targets, errors);
         this.portOffset = portOffset(flags.peering.targetPortOffset, errors);
-        this.join = Stream.ofNullable(flags.peering.join)
+        this.join = Optional.ofNullable(flags.peering.join).stream()
                 .flatMap(urls -> Stream.of(urls.split(",", -1)))
                 .flatMap(url -> Values.peerUrl(RelayFlags.JOIN, url.strip(), errors).stream())
                 .toList();
