@@ -4,6 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.util.Clock;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -130,6 +131,8 @@ public final class SnapshotScheduler {
         }
         Optional<Ticket> next = waiting.entrySet().stream()
                 .filter(queue -> runningTo(queue.getKey()) < Peer.MAX_SNAPSHOTS)
+                // By turns alone, a peer whose snapshots last longest would come to hold all places.
+                .sorted(Comparator.comparingLong(queue -> runningTo(queue.getKey())))
                 .flatMap(queue -> queue.getValue().stream())
                 .filter(each -> !running.containsKey(each.key))
                 .findFirst();

@@ -49,6 +49,19 @@ class SnapshotSchedulerTest {
     }
 
     @Test
+    void shouldKeepAPlaceForAQuickPeerWhenTheSnapshotsOfAnotherStall() {
+        SnapshotScheduler scheduler = scheduler(4);
+        enqueue(scheduler, 2, 1000);
+        enqueue(scheduler, 3, 1000);
+
+        for (String ended : List.of("2/0", "3/0", "3/1", "3/2")) {
+            Objects.requireNonNull(tickets.get(ended), ended).release();
+        }
+
+        assertThat(started).containsExactly("2/0", "2/1", "2/2", "2/3", "3/0", "3/1", "3/2", "3/3");
+    }
+
+    @Test
     void shouldSendNoMoreToOnePeerThanItTakesAtATime() {
         SnapshotScheduler scheduler = scheduler(16);
 
