@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread. Guarded by its own lock, which is not held while the listener is told.
  */
 public final class EventLog {
-    /** Events per buffer. This is enough for days of snapshots, or for hours in which peers come and go. */
+    /** Events per buffer, by default. This is enough for hours in which peers come and go. */
     public static final int CAPACITY = 1024;
 
     /** An ID as {@link #id} makes it: a run, and a position in it. */
@@ -88,10 +88,12 @@ public final class EventLog {
      */
     public final class Buffer {
         private final boolean newestOnly;
+        private final int capacity;
         private final LinkedHashMap<Object, Event> kept = new LinkedHashMap<>();
 
-        private Buffer(boolean newestOnly) {
+        private Buffer(boolean newestOnly, int capacity) {
             this.newestOnly = newestOnly;
+            this.capacity = capacity;
         }
 
         /**
@@ -126,7 +128,7 @@ public final class EventLog {
             // Removed first, so that the new event is the last in order, and not in the place of the old one.
             kept.remove(key);
             kept.put(key, event);
-            if (kept.size() > CAPACITY) {
+            if (kept.size() > capacity) {
                 kept.remove(kept.keySet().iterator().next());
             }
         }
@@ -134,16 +136,21 @@ public final class EventLog {
 
     /** Makes a buffer that keeps the newest {@value #CAPACITY} events. */
     public Buffer keepingAll() {
-        return buffer(false);
+        return keepingAll(CAPACITY);
+    }
+
+    /** Makes a buffer that keeps so many of its newest events. */
+    public Buffer keepingAll(int capacity) {
+        return buffer(false, capacity);
     }
 
     /** Makes a buffer that keeps the newest event per subject, for up to {@value #CAPACITY} subjects. */
     public Buffer keepingNewest() {
-        return buffer(true);
+        return buffer(true, CAPACITY);
     }
 
-    private synchronized Buffer buffer(boolean newestOnly) {
-        Buffer buffer = new Buffer(newestOnly);
+    private synchronized Buffer buffer(boolean newestOnly, int capacity) {
+        Buffer buffer = new Buffer(newestOnly, capacity);
         buffers.add(buffer);
         return buffer;
     }

@@ -29,6 +29,9 @@ public final class NodeEvents {
     private static final String SNAPSHOT_PROGRESS = "snapshot-progress";
     private static final String MESSAGE_DROPPED = "message-dropped";
 
+    /** An end is two events, and all snapshots of groups may fail at once: with the default options, 1,536. */
+    private static final int SNAPSHOT_END_EVENTS = 4096;
+
     private final MemberId member;
     private final MemberNames names;
     private final EventLog.Buffer snapshots;
@@ -58,7 +61,7 @@ public final class NodeEvents {
     public NodeEvents(EventLog log, MemberId member, MemberNames names) {
         this.member = member;
         this.names = names;
-        snapshots = log.keepingAll();
+        snapshots = log.keepingAll(SNAPSHOT_END_EVENTS);
         activity = log.keepingAll();
         others = log.keepingAll();
         outages = log.keepingNewest();

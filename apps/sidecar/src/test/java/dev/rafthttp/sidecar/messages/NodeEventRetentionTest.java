@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventPages;
+import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +49,20 @@ class NodeEventRetentionTest {
         assertThat(names(page).subList(0, 3)).containsExactly("run", "missed", "snapshot-status");
         assertThat(page).contains("{\"events\":" + 2 * EventLog.CAPACITY + "}");
         assertThat(names(page)).hasSize(3 + EventLog.CAPACITY);
+    }
+
+    @Test
+    void shouldKeepEveryEndWhenAllSnapshotsOfGroupsFailAtOnce() {
+        int underWay = 1024 + 512;
+        for (int group = 1; group <= underWay; group++) {
+            events.snapshot(new Envelope(B, group, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
+            events.snapshotEnded("b-" + group + "-1-7", progress("failed"));
+        }
+
+        assertThat(names(pages(begin)))
+                .doesNotContain("missed")
+                .filteredOn("snapshot-status"::equals)
+                .hasSize(underWay);
     }
 
     @Test
