@@ -336,11 +336,12 @@ final class SnapshotUpload implements SnapshotTransfer {
     private void resume(long offset) {
         if (offset > furthest && failures == 0) {
             LOG.info(
-                    "peer {} has {} bytes of the snapshot of term {} and index {} already",
+                    "peer {} has {} bytes of the snapshot{} of term {} and index {} already",
                     peer.id(),
                     offset,
-                    metadata.getTerm(),
-                    metadata.getIndex());
+                    LogText.ofGroup(delivery.group()),
+                    Long.toUnsignedString(metadata.getTerm()),
+                    Long.toUnsignedString(metadata.getIndex()));
         }
         reached(offset);
         meter.resumed(offset);
@@ -589,7 +590,8 @@ final class SnapshotUpload implements SnapshotTransfer {
         long suppressed = upload == null ? -1 : retryLog.acquire();
         if (suppressed >= 0) {
             LOG.warn(
-                    "the snapshot to peer {} was interrupted at byte {} ({}), and is resumed: {}; {} more since the last such line",
+                    "the snapshot{} to peer {} was interrupted at byte {} ({}), and is resumed: {}; {} more since the last such line",
+                    LogText.ofGroup(delivery.group()),
                     peer.id(),
                     buffer.start(),
                     reason.label(),

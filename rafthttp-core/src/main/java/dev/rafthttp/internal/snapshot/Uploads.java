@@ -194,8 +194,8 @@ public final class Uploads {
         LOG.info(
                 "receiving the snapshot{} of term {} and index {} from member {}",
                 LogText.ofGroup(offer.group()),
-                offer.term(),
-                offer.index(),
+                Long.toUnsignedString(offer.term()),
+                Long.toUnsignedString(offer.index()),
                 sender.id());
         folder.deleteExcess(sender.id());
         InboundUpload upload = new InboundUpload(environment, owner, folder, receiver, sender, offer);
