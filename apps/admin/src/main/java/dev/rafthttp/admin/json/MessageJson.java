@@ -91,12 +91,15 @@ public final class MessageJson {
         if (value == null || value.isJsonNull()) {
             return 0;
         }
+        String text = value.isJsonPrimitive() ? value.getAsString() : value.toString();
         try {
-            return Long.parseUnsignedLong(value.isJsonPrimitive() ? value.getAsString() : value.toString());
+            return Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {
+            Matcher hex = HEX_ID.matcher(text);
+            String hint = name.equals("member") && hex.matches() ? "; " + decimalHint(hex.group(1)) : "";
             throw new IllegalArgumentException(
-                    "not a message of a group: \"" + name + "\" is " + LogText.quoted(value.toString())
-                            + ": expected a decimal number below 2^64",
+                    "not a message of a group: \"" + name + "\" is " + LogText.quoted(text)
+                            + ": expected a decimal number below 2^64" + hint,
                     e);
         }
     }

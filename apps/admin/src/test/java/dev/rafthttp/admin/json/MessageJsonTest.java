@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -62,6 +63,15 @@ class MessageJsonTest {
             out.writeUInt64(15, 7);
             out.writeInt64(16, -1);
         }));
+    }
+
+    @Test
+    void shouldSayWhatToWriteWhenTheMemberOfAnEnvelopeIsHexadecimal() {
+        ByteBuffer json = StandardCharsets.UTF_8.encode("{\"group\":\"7\",\"member\":\"b\"}");
+
+        assertThatThrownBy(() -> MessageJson.parseSent(json, new MemberId(1)))
+                .hasMessageContaining("\"member\" is \"b\": expected a decimal number")
+                .hasMessageEndingWith("for member b, write 11");
     }
 
     @Test
