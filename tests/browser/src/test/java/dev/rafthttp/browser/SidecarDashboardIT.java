@@ -9,6 +9,9 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.Sidecar;
@@ -198,6 +201,37 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(http.send(put, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
     }
 
+    private void postSnapshot(long group, int bytes) throws Exception {
+        Message.Builder message = Sidecars.message(1).toBuilder().setType(MessageType.MsgSnap);
+        message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(1);
+        byte[] frame = NodeFrames.toBytes(List.of(new Envelope(new MemberId(message.getTo()), group, message.build())));
+        HttpRequest post = HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
+                .header("Content-Type", "application/octet-stream")
+                .POST(BodyPublishers.ofByteArray(Arrays.copyOf(frame, frame.length + bytes)))
+                .build();
+        assertThat(http.send(post, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
+    }
+
+    @Test
+    void shouldShowEachSnapshotOnceAndTheMovingOneFirstWhenManyGroupsSendOne() throws Exception {
+        a();
+        b(Optional.empty());
+        awaitStreams();
+        read();
+        limitSnapshots(100_000);
+        for (int group = 1; group <= 12; group++) {
+            postSnapshot(group, 1);
+        }
+        postSnapshot(13, 20 << 20);
+
+        open(1280, ColorScheme.LIGHT);
+
+        assertThat(visible("#snapshots li")).containsText(Pattern.compile("To bert, group 13.* of 20 MiB"));
+        assertThat(visible("#snapshots-title")).hasText("Snapshots: 12 of 13");
+        assertThat(page.locator("#snapshots li")).hasCount(12);
+        limitSnapshots(0);
+    }
+
     @Test
     void shouldShowProgressAndRetriesWhenASnapshotIsInterrupted() throws Exception {
         a();
@@ -206,14 +240,7 @@ class SidecarDashboardIT extends SidecarFixture {
         awaitStreams();
         open(1280, ColorScheme.LIGHT);
         limitSnapshots(100_000);
-        Message.Builder message = Sidecars.message(1).toBuilder().setType(MessageType.MsgSnap);
-        message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(1);
-        byte[] frame = Sidecars.frame(message.build());
-        HttpRequest post = HttpRequest.newBuilder(nodeA.resolve("/v1/snapshots"))
-                .header("Content-Type", "application/octet-stream")
-                .POST(BodyPublishers.ofByteArray(Arrays.copyOf(frame, frame.length + (20 << 20))))
-                .build();
-        assertThat(http.send(post, BodyHandlers.discarding()).statusCode()).isEqualTo(202);
+        postSnapshot(Envelope.NO_GROUP, 20 << 20);
         Locator row = visible("#snapshots li");
         assertThat(row).containsText(Pattern.compile("To bert.* of 20 MiB, .*/s, ends in "));
 

@@ -18,6 +18,9 @@ const STATUS_MILLIS = 1000;
 /** The ID of another run, which asks for all events that are kept. */
 const ALL_EVENTS = "0000000000000000-0-0";
 
+/** A member that returns may need a snapshot of each of a thousand groups. */
+const MAX_SNAPSHOT_ROWS = 12;
+
 const history = new History();
 const snapshots = new Map();
 let cluster;
@@ -174,29 +177,33 @@ function showLink() {
   }
 }
 
-/** The snapshots under way, from the status, and then those of which only events tell. */
+/** The snapshots under way, from the status, the queued ones last; and then those of which only events tell. */
 function snapshotRows() {
   const underWay = cluster.links.flatMap((link) =>
     link.snapshots.map((each, i) => {
       const [here, peer] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
       const isSent = each.direction === "to";
       const ends = isSent ? `${here} → ${peer}` : `${peer} → ${here}`;
-      const id = `${link.to}-${each.term}-${each.index}`;
+      const id = [link.to, each.group, each.term, each.index].filter(Boolean).join("-");
       return { ...each, id: isSent && id, key: `${link.key} ${i}`, way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends };
     }),
   );
-  const others = [...snapshots.values()].reverse().filter(({ id }) => !underWay.some((each) => each.id === id));
+  underWay.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
+  const ids = new Set(underWay.map(({ id }) => id));
+  const others = [...snapshots.values()].reverse().filter(({ id }) => !ids.has(id));
   return [...underWay, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
 }
 
 function showSnapshots() {
   const rows = snapshotRows();
   $("snapshots").hidden = rows.length === 0;
+  write($("snapshots-title"), rows.length > MAX_SNAPSHOT_ROWS ? `Snapshots: ${MAX_SNAPSHOT_ROWS} of ${rows.length}` : "Snapshots");
   const make = () => element("li", {}, element("span"), element("progress"), element("b"), element("small"));
-  children($("snapshots").querySelector("ul"), rows, (each) => each.key, make, (row, each) => {
+  children($("snapshots").querySelector("ul"), rows.slice(0, MAX_SNAPSHOT_ROWS), (each) => each.key, make, (row, each) => {
     const [name, bar, words, retries] = row.children;
-    write(name, each.way);
-    mark(bar, "aria-label", `Snapshot: ${each.way}`);
+    const way = each.group ? `${each.way}, group ${each.group}` : each.way;
+    write(name, way);
+    mark(bar, "aria-label", `Snapshot: ${way}`);
     if (each.state === "finished") {
       bar.max = bar.value = 1;
     } else if (each.totalBytes) {
