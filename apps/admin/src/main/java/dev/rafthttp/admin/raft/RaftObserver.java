@@ -130,7 +130,10 @@ public final class RaftObserver {
         long now = clock.getAsLong();
         groups.removeIf(group -> now - group.seenAt() > FORGOTTEN_AFTER);
         List<ObservedGroup> all = groups.all();
-        all.add(0, single);
+        // A cluster of one member sends no messages, so those of earlier times say nothing about it.
+        boolean isAlone = members.members().size() <= 1
+                && knownVoters.map(voters -> voters.size() <= 1).orElse(true);
+        all.add(0, isAlone ? new ObservedGroup(single.id(), timeline, now) : single);
         return all.stream().map(group -> group.view(members, now)).toList();
     }
 

@@ -26,6 +26,7 @@ import dev.rafthttp.admin.raft.RaftStatus.Round;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +127,18 @@ class RaftObserverTest extends ObserverFixture {
         commit(0, A, 2, 1, B, C);
 
         assertThat(observer.status().quorum()).contains(new Quorum(4, 3, 3, 0, false));
+    }
+
+    @Test
+    void shouldClaimNothingWhenAllMembersButOneAreRemoved() {
+        commit(0, A, 2, 1, B, C);
+
+        links.values().forEach(PeerListener::closed);
+        observer.voters(Set.of(A));
+        pass(5_000);
+
+        assertThat(observer.status().state()).isEqualTo(State.UNKNOWN);
+        assertThat(observer.status().quorum()).isEmpty();
     }
 
     @Test
