@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.system.Loopback;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
@@ -33,7 +34,7 @@ final class RaftMember implements AutoCloseable {
 
     private final String id;
     private final URI peers = FreeUrls.next();
-    private final URI toNode = FreeUrls.next();
+    private final URI toNode;
     private final URI keys = FreeUrls.next();
     private final Path folder;
     private @Nullable ChildProcess sidecar;
@@ -41,6 +42,12 @@ final class RaftMember implements AutoCloseable {
 
     /** @param folder has its log, and what its processes say */
     RaftMember(String id, Path folder) throws IOException {
+        this(id, folder, FreeUrls.next());
+    }
+
+    /** @param toNode where the node reaches its sidecar */
+    RaftMember(String id, Path folder, URI toNode) throws IOException {
+        this.toNode = toNode;
         this.id = id;
         this.folder = Files.createDirectories(folder.resolve(id));
     }
@@ -60,7 +67,16 @@ final class RaftMember implements AutoCloseable {
 
     /** @param announced where the others reach it: {@link #peers}, or a proxy before that */
     void startSidecar(URI announced) throws IOException {
-        List<String> options = List.of(
+        sidecar = sidecar(announced).start(folder.resolve("sidecar.log"));
+    }
+
+    /** Starts the sidecar in a network namespace, so the node needs a Unix socket to reach it. */
+    void startSidecar(Loopback network, String... more) throws IOException {
+        sidecar = Command.of(network.command(sidecar(peers, more).words())).start(folder.resolve("sidecar.log"));
+    }
+
+    private Command sidecar(URI announced, String... more) {
+        List<String> options = new ArrayList<>(List.of(
                 "sidecar",
                 "--member-id=" + id,
                 "--cluster-id=1",
@@ -68,8 +84,16 @@ final class RaftMember implements AutoCloseable {
                 "--listen-peer-urls=" + peers,
                 "--listen-node=" + toNode,
                 "--snapshot-dir=" + folder.resolve("snapshots"),
-                "--state-dir=" + folder.resolve("state"));
-        sidecar = Jvm.rafthttp(List.of("-Xmx128m"), options).start(folder.resolve("sidecar.log"));
+                "--state-dir=" + folder.resolve("state")));
+        options.addAll(List.of(more));
+        return Jvm.rafthttp(List.of("-Xmx128m"), options);
+    }
+
+    /** What the sidecar's API responds at its Unix socket. */
+    JsonObject askSidecar(String path) {
+        String json = Command.of("curl", "-sSf", "--unix-socket", toNode.getPath(), "http://localhost" + path)
+                .check();
+        return JsonParser.parseString(json).getAsJsonObject();
     }
 
     /** Starts {@code verify-node} in the place of the sidecar. */

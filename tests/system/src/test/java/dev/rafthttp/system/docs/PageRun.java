@@ -2,6 +2,7 @@ package dev.rafthttp.system.docs;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.system.Loopback;
 import dev.rafthttp.system.docs.CommandBlock.Key;
 import dev.rafthttp.system.docs.CommandBlock.Step;
 import dev.rafthttp.testkit.Command;

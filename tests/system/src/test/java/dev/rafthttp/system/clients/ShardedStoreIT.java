@@ -1,0 +1,212 @@
+package dev.rafthttp.system.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import com.google.gson.reflect.TypeToken;
+import dev.rafthttp.system.Loopback;
+import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.Toolchains;
+import dev.rafthttp.testkit.WriteLoad;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The store of examples/go-raft/sharded, with 1,000 groups on three members and heartbeats at 10 Hz. The sidecars are alone in a network
+ * namespace, so that all its packets are between them. Each test prints its figures.
+ */
+@Tag("nodes")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
+class ShardedStoreIT {
+    private static final int GROUPS = 1_000;
+    private static final Duration IDLE = Duration.ofMinutes(5);
+    private static final int CLIENTS = 48;
+    private static final int WRITES_PER_PHASE = 200;
+
+    /** The writes of a phase have more than 1 MiB. */
+    private static final String PADDING = "-".repeat(8_000);
+
+    /** With the logs of the members, which are kept if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    private final List<RaftMember> members = new ArrayList<>();
+    private Loopback network;
+    private Path program;
+
+    @BeforeEach
+    void prepare() throws IOException {
+        program = folder.resolve("sharded").toAbsolutePath();
+        Toolchains.go("examples/go-raft", "build", "-o", program, "./sharded").check();
+        network = new Loopback();
+        for (String id : List.of("a", "b", "c")) {
+            members.add(new RaftMember(
+                    id,
+                    folder,
+                    URI.create("unix:" + folder.resolve(id + ".sock").toAbsolutePath())));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        members.forEach(RaftMember::close);
+        network.close();
+    }
+
+    @Test
+    void shouldKeepAllLeadersWithFewBytesWhenTheGroupsAreIdle() throws IOException {
+        for (RaftMember member : members) {
+            // Longer than a busy machine stops a process, and far shorter than the test.
+            start(member, "30s");
+        }
+        awaitLeaders();
+        long elections = elections();
+        long firstBytes = network.ipBytes();
+        long firstHeartbeats = heartbeats();
+        long start = System.nanoTime();
+
+        await().during(IDLE)
+                .atMost(IDLE.plus(RaftMember.PATIENCE))
+                .pollInterval(Duration.ofSeconds(5))
+                .failFast(() -> assertThat(elections()).as("elections").isEqualTo(elections))
+                .until(this::haveAllGroupsALeader);
+
+        double seconds = (System.nanoTime() - start) / 1e9;
+        double bytes = (network.ipBytes() - firstBytes) / seconds / GROUPS;
+        double heartbeats = (heartbeats() - firstHeartbeats) / seconds / GROUPS;
+        System.out.printf(
+                "%d idle groups for %.0f s: per second and group %.1f IP bytes and %.1f heartbeats and responses (40 are due);"
+                        + " %d elections at the start, %d later%n",
+                GROUPS, seconds, bytes, heartbeats, elections, elections() - elections);
+        assertThat(elections()).isEqualTo(elections);
+        assertThat(bytes).isPositive().isLessThanOrEqualTo(200);
+    }
+
+    @Test
+    void shouldLoseNoAcknowledgedWriteWhenAMemberIsKilledAndRestarted() throws IOException {
+        for (RaftMember member : members) {
+            start(member, "10s");
+        }
+        awaitLeaders();
+        RaftMember victim = members.get(1);
+        List<RaftMember> survivors =
+                members.stream().filter(member -> member != victim).toList();
+        AcknowledgedWrites writes = new AcknowledgedWrites();
+        List<WriteLoad.Client> clients = IntStream.range(0, CLIENTS)
+                .mapToObj(i -> client(members.get(i % members.size()), writes))
+                .toList();
+
+        try (WriteLoad load = WriteLoad.start(clients, Duration.ofMillis(200))) {
+            load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
+            long led = count(victim, "leading");
+            victim.close();
+            int written = Math.toIntExact(load.acknowledged() + load.refused());
+            long killed = System.nanoTime();
+            eventually("leaders among the survivors")
+                    .until(() -> survivors.stream()
+                                    .mapToLong(each -> count(each, "leading"))
+                                    .sum()
+                            == GROUPS);
+            System.out.printf(
+                    "killed the leader of %d of %d groups: all had a leader again after %.1f s (election timeout 10 to 20 s)%n",
+                    led, GROUPS, (System.nanoTime() - killed) / 1e9);
+            // The logs are compacted when they have doubled and grown by 1 MiB, so that the victim needs snapshots.
+            load.awaitMore(written + WRITES_PER_PHASE, RaftMember.PATIENCE);
+
+            start(victim, "10s");
+            load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
+            awaitLeaders();
+        }
+
+        Map<String, String> stored = eventually("equal replicas")
+                .until(
+                        () -> members.stream()
+                                .map(ShardedStoreIT::all)
+                                .distinct()
+                                .toList(),
+                        copies -> copies.size() == 1)
+                .get(0);
+        System.out.printf(
+                "%d acknowledged writes, %d lost; 3 equal replicas; %d snapshots installed by the restarted member%n",
+                writes.size(), writes.lostIn(stored).size(), count(victim, "snapshots"));
+        assertThat(writes.lostIn(stored)).isEmpty();
+        assertThat(count(victim, "snapshots")).isPositive();
+        for (RaftMember member : members) {
+            JsonObject safety = member.askSidecar("/v1/safety");
+            System.out.printf("safety at member %s: %s%n", member.id(), safety);
+            assertThat(safety.get("messages").getAsLong()).isGreaterThan(GROUPS);
+            // The log also has the time before the restart.
+            assertThat(Files.readString(folder.resolve(member.id()).resolve("sidecar.log")))
+                    .doesNotContain(" is violated: ");
+        }
+    }
+
+    private void start(RaftMember member, String electionTimeout) throws IOException {
+        String urls =
+                members.stream().map(each -> each.id() + "=" + each.peers()).collect(Collectors.joining(","));
+        member.startSidecar(network, "--check-safety");
+        member.startNode(program, urls, "--groups=" + GROUPS, "--election-timeout=" + electionTimeout);
+    }
+
+    private static WriteLoad.Client client(RaftMember member, AcknowledgedWrites writes) {
+        return number -> {
+            int status =
+                    member.ask("PUT", "/kv/key-" + number, number + PADDING).statusCode();
+            if (status != 200) {
+                throw new IOException("status " + status);
+            }
+            writes.add("key-" + number, number + PADDING);
+        };
+    }
+
+    private static Map<String, String> all(RaftMember member) {
+        return new Gson().fromJson(member.get("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
+    }
+
+    /** A poll looks at all groups, and so takes time from them. */
+    private static ConditionFactory eventually(String what) {
+        return await(what).atMost(RaftMember.PATIENCE).pollInterval(Duration.ofMillis(500));
+    }
+
+    private static long count(RaftMember member, String name) {
+        return member.status().get(name).getAsLong();
+    }
+
+    private void awaitLeaders() {
+        eventually("a leader in each group").until(this::haveAllGroupsALeader);
+    }
+
+    private boolean haveAllGroupsALeader() {
+        return members.stream().allMatch(member -> count(member, "leaderless") == 0);
+    }
+
+    private long elections() {
+        return members.stream()
+                .mapToLong(member -> count(member, "elections"))
+                .max()
+                .orElseThrow();
+    }
+
+    private long heartbeats() {
+        return members.stream().mapToLong(member -> count(member, "heartbeats")).sum();
+    }
+}
