@@ -4,7 +4,8 @@
 #   curl -X PUT -d hello http://127.0.0.1:8181/kv/greeting
 #   curl http://127.0.0.1:8183/kv/greeting
 #
-# RAFT_NODE in the environment chooses the store: go, which is examples/go-raft, or rust, which is examples/rust-raft.
+# RAFT_NODE in the environment chooses the store: go, which is examples/go-raft; sharded, which is examples/go-raft/sharded with
+# 64 groups; or rust, which is examples/rust-raft.
 #
 # A node reaches its sidecar over a Unix socket, as in docker-compose.yml. docs/cluster-tests.md breaks both.
 

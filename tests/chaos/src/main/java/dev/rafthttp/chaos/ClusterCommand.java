@@ -44,9 +44,10 @@ final class ClusterCommand implements Callable<Integer> {
 
     @Option(
             names = "--node",
-            paramLabel = "microraft|go|rust",
-            description = "the nodes of the cluster kv: rafthttp node, examples/go-raft or examples/rust-raft; may be"
-                    + " repeated (default microraft). Without --cluster, only kv is broken then")
+            paramLabel = "microraft|go|sharded|rust",
+            description =
+                    "the nodes of the cluster kv: rafthttp node, examples/go-raft, its sharded store, or"
+                            + " examples/rust-raft; may be repeated (default microraft). Without --cluster, only kv is broken then")
     private List<String> nodes = List.of();
 
     @Option(names = "--scenario", paramLabel = "NAME", description = "one of them; may be repeated (default: all)")
@@ -148,8 +149,9 @@ final class ClusterCommand implements Callable<Integer> {
         return switch (node) {
             case "microraft" -> Kind.KV;
             case "go" -> Kind.KV_GO;
+            case "sharded" -> Kind.KV_SHARDED;
             case "rust" -> Kind.KV_RUST;
-            default -> throw wrong("--node", node, "microraft, go or rust");
+            default -> throw wrong("--node", node, "microraft, go, sharded or rust");
         };
     }
 

@@ -22,6 +22,14 @@ enum Kind {
         }
     },
 
+    /** The stores of {@code examples/go-raft/sharded}, each with 64 groups behind one sidecar. */
+    KV_SHARDED("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=sharded") {
+        @Override
+        Store store(Http http, int member) {
+            return raftStore(http, member);
+        }
+    },
+
     /** The stores of {@code examples/rust-raft}, each with a sidecar. */
     KV_RUST("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=rust") {
         @Override

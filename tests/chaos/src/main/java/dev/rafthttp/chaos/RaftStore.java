@@ -12,9 +12,10 @@ import java.util.Optional;
 /**
  * A client of a store in {@code examples/}. Each read is an entry of the log, too, and gets what the member that is asked
  * has when it applies that entry. So it shows this member's own copy, with every write before the read.
+ * Only the sharded store returns its whole copy as it is, perhaps behind.
  */
 record RaftStore(Http http, URI url) implements Store {
-    /** Copies with the same entries are equal, because each has everything that was written before it was read. */
+    /** Copies with the same entries are equal, because the tests write each key once. */
     private static final long NO_POSITION = 0;
 
     @Override
