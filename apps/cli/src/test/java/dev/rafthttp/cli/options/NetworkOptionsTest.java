@@ -49,8 +49,8 @@ class NetworkOptionsTest {
         assertThat(Stream.of(TransportConfig.class.getRecordComponents())
                         .filter(part -> part.getType() == Duration.class)
                         .map(RecordComponent::getName)
-                        // --shutdown-grace and --slow-delay
-                        .filter(name -> !List.of("closeTimeout", "slowDelay").contains(name)))
+                        // --shutdown-grace, --slow-delay, and the sidecar's --peer-heartbeat-coalescing
+                        .filter(name -> !List.of("closeTimeout", "slowDelay", "heartbeatCoalescing").contains(name)))
                 .hasSameSizeAs(timeOptions());
     }
 
