@@ -50,7 +50,8 @@ class NetworkOptionsTest {
                         .filter(part -> part.getType() == Duration.class)
                         .map(RecordComponent::getName)
                         // --shutdown-grace, --slow-delay, and the sidecar's --peer-heartbeat-coalescing
-                        .filter(name -> !List.of("closeTimeout", "slowDelay", "heartbeatCoalescing").contains(name)))
+                        .filter(name -> !List.of("closeTimeout", "slowDelay", "heartbeatCoalescing")
+                                .contains(name)))
                 .hasSameSizeAs(timeOptions());
     }
 

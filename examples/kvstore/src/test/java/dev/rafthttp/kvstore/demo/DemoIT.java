@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-class DemoTest {
+class DemoIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long SEED = 42;
 

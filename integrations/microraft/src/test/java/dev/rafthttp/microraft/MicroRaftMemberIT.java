@@ -54,7 +54,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups whose members change, over real sockets. Nothing here adds or removes a peer. */
-class MicroRaftMemberTest {
+class MicroRaftMemberIT {
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
     private static final RaftpbMapping MAPPING = new RaftpbMapping(CLUSTER, MODELS, OperationCodec.strings());

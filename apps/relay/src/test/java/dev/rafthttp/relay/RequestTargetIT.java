@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Which request lines reach the next hop. Each test has many of them, because a relay takes long to start. */
-class RequestTargetTest {
+class RequestTargetIT {
     private static final byte[] MESSAGE = Relays.heartbeatOfB();
 
     private final RespondingOrigin origin = new RespondingOrigin();

@@ -39,7 +39,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Two sidecars, over real loopback HTTP: what the node of a posts comes to the node of b. */
-class SidecarTest extends SidecarFixture {
+class SidecarIT extends SidecarFixture {
     @Test
     void shouldGiveEveryMessageToTheOtherNodeInOrderWhenFramesArePosted() throws Exception {
         a();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two relays whose next hop of a is the other one's frontend of a: whoever asks for a's stream is sent round. */
-class StreamLoopTest {
+class StreamLoopIT {
     /** As often as an etcd member asks within some seconds. */
     private static final int TRIES = 60;
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What b sends is checked before the tap, a fault rule or the stream to a gets it. The test simulates both members. */
-class MessageChecksTest {
+class MessageChecksIT {
     private static final String TERM_AS_BYTES = "2200";
     private static final String WIDE_TAG_OF_FROM = "180c98808080100b";
     private static final String UNKNOWN_TYPE_TOO = "0863";

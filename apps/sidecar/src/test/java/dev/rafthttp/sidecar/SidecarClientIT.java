@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The client for nodes in Java, at two sidecars; that of b wants a token. */
-class SidecarClientTest extends SidecarFixture {
+class SidecarClientIT extends SidecarFixture {
     private static final ClusterId CLUSTER = ClusterId.parse("cafe");
 
     private final RecordingCallback raftA = new RecordingCallback();

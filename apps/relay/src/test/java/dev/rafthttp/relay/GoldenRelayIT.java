@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What each version of etcd wrote passes a relay unchanged: which fields are set, too, and not only their values. */
-class GoldenRelayTest {
+class GoldenRelayIT {
     private static final MemberId WRITER = new MemberId(GoldenStream.WRITER);
     private static final MemberId READER = new MemberId(GoldenStream.READER);
 
