@@ -59,17 +59,15 @@ class TwoProcessesIT {
         one.addPeer(first, first.url());
         other.addPeer(first, first.url());
 
-        await().atMost(Duration.ofMinutes(1))
-                .during(Duration.ofSeconds(2))
-                .until(() -> hasAll(one) && hasNone(other) || hasAll(other) && hasNone(one));
+        // At the latest the first probe decides for the one at the peer's URL.
+await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(2)).until(() -> hasAll(one) && hasNone(other));
 
-        assertNamed();
-        TestMember winner = hasAll(one) ? one : other;
-        TestMember loser = winner == one ? other : one;
-        assertThat(posted(winner)).isEqualTo("delivered");
-        assertThat(posted(loser)).isEqualTo("REFUSED");
-        winner.close();
-        await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(loser));
+assertNamed();
+assertThat(posted(one)).isEqualTo("delivered");
+// Posts are refused once the other has asked for the streams several times.
+await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(posted(other)).isEqualTo("REFUSED"));
+one.close();
+await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(other));
     }
 
     /** The fate of a MsgSnap, which always uses the pipeline. */
