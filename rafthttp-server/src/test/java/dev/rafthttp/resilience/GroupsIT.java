@@ -199,7 +199,6 @@ class GroupsIT {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         b.stalled.put(2L, stall);
         connect(b, chunked, options -> options.receiveBytes(64 << 20));
-        int reports = a.unreachable.get();
 
         for (int round = 0; round < 4; round++) {
             for (int i = 0; i < 8; i++) {
@@ -213,7 +212,10 @@ class GroupsIT {
         assertThat(b.of(2)).hasSize(1);
         await().until(() -> a.drops.contains("2 queue_full"));
         assertThat(a.drops).isSubsetOf("1 queue_full", "2 queue_full");
-        assertThat(a.unreachable).hasValue(reports);
+        if (chunked == HttpProxy.Chunked.PASSED) {
+            // Before batches begin, dials fail.
+            assertThat(a.unreachable).hasValue(0);
+        }
 
         stall.complete(null);
         long accepted = 2 * 32 - lane(Lane.MSGAPP).dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Proxies whose habits show only after a timeout. */
+@Tag("network")
 class ProxyIT extends ProxyFixture {
     ProxyIT() throws IOException {
         super(builder -> builder.dialTimeout(Duration.ofSeconds(3))

@@ -25,12 +25,14 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files of peer TLS change while streams are open. */
+@Tag("network")
 class TlsRotationIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

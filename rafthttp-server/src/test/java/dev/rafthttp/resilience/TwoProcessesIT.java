@@ -60,14 +60,15 @@ class TwoProcessesIT {
         other.addPeer(first, first.url());
 
         // At the latest the first probe decides for the one at the peer's URL.
-await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(2)).until(() -> hasAll(one) && hasNone(other));
+        await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(2)).until(() -> hasAll(one) && hasNone(other));
 
-assertNamed();
-assertThat(posted(one)).isEqualTo("delivered");
-// Posts are refused once the other has asked for the streams several times.
-await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(posted(other)).isEqualTo("REFUSED"));
-one.close();
-await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(other));
+        assertNamed();
+        assertThat(posted(one)).isEqualTo("delivered");
+        // Posts are refused once the other has asked for the streams several times.
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(posted(other)).isEqualTo("REFUSED"));
+        one.close();
+        await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(other));
     }
 
     /** The fate of a MsgSnap, which always uses the pipeline. */

@@ -41,8 +41,8 @@ final class FaultyGoNode {
                             + "\tif c.events.run == \"\" {\n"),
             CLIENT.resolve("receive.go"),
             Map.of(
-                    "\t\tc.take(ctx, message)\n",
-                    "if breaks(\"order\") { go c.take(ctx, message) } else { c.take(ctx, message) }\n",
+                    "\t\tlogRefusal(ctx, c.log, c.node.Step(ctx, envelope))\n",
+                    "if breaks(\"order\") { go c.node.Step(ctx, envelope) } else { c.node.Step(ctx, envelope) }\n",
                     ".IsProposal {\n",
                     ".IsProposal && !breaks(\"proposals\") {\n"),
             CLIENT.resolve("client.go"),

@@ -141,8 +141,9 @@ final class Groups {
                 || ack.getInt(32) < 1
                 || ack.getInt(36) < 1
                 || ack.getInt(40) > 0) {
-            throw new BrokenRuleException(
-                    "an acknowledgement of " + ack.getLong(0) + " messages at position " + ack.getLong(24) + ", with a window of " + ack.getInt(32) + ", " + ack.getInt(36) + " slots and " + ack.getInt(40) + " paused groups");
+            throw new BrokenRuleException("an acknowledgement of " + ack.getLong(0) + " messages at position "
+                    + ack.getLong(24) + ", with a window of " + ack.getInt(32) + ", " + ack.getInt(36) + " slots and "
+                    + ack.getInt(40) + " paused groups");
         }
     }
 }

@@ -11,9 +11,11 @@ import dev.rafthttp.testkit.Jvm;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An executable whose log is not read, or that cannot stop in order. */
+@Tag("service")
 class StalledProcessIT extends SidecarFixture {
     private Command sidecar() {
         return Jvm.rafthttp(List.of(
