@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /raft}, over sockets: passed on byte for byte, answered as the member answers, and counted. */
-class PostTest extends RelayFixture {
+class PostIT extends RelayFixture {
     private static final byte[] MESSAGE = message().build().toByteArray();
 
     private static Message.Builder message() {

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages whose type raft.proto does not have. In Java, Python and Rust their getter says MsgHup. */
-class UnknownTypesTest extends SidecarFixture {
+class UnknownTypesIT extends SidecarFixture {
     private static final Message UNKNOWN = Sidecars.message(1).toBuilder()
             .clearType()
             .setUnknownFields(UnknownFieldSet.newBuilder()

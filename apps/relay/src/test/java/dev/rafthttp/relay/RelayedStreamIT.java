@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Member b asks for the stream of member a, over sockets: each of the two sees the other one's own words. */
-class RelayedStreamTest {
+class RelayedStreamIT {
     private final ScriptedOrigin a = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(

@@ -26,7 +26,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The responses to {@code POST /v1/messages}, and the messages that arrive, over HTTP on loopback. */
-class PostedMessagesTest extends SidecarFixture {
+class PostedMessagesIT extends SidecarFixture {
     private static final String JSON = "application/json";
 
     private HttpResponse<String> postJson(String body) throws Exception {

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /raft/snapshot}, over sockets: it passes as it comes, and what breaks on one side breaks on the other. */
-class SnapshotTest extends RelayFixture {
+class SnapshotIT extends RelayFixture {
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
             .setFrom(Relays.B.value())
