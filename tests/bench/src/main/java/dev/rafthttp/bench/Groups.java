@@ -86,7 +86,15 @@ final class Groups implements Callable<Integer> {
             follower = start(FOLLOWER, envelope -> atFollower.apply(this, envelope));
             leader.addPeer(FOLLOWER, follower.urls());
             follower.addPeer(LEADER, leader.urls());
-            await(() -> leader.activePeers() + follower.activePeers() == 2);
+            await(() -> hasStreams(leader) && hasStreams(follower));
+        }
+
+        /** Groups have no fallback, so a lane whose first dial has failed drops their messages. */
+        private static boolean hasStreams(JettyRaftTransport transport) {
+            return transport.status().peers().get(0).lanes().values().stream()
+                            .filter(lane -> lane.attached())
+                            .count()
+                    == 2;
         }
 
         private static JettyRaftTransport start(MemberId id, GroupCallback callback) {
