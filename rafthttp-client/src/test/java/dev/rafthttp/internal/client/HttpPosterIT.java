@@ -32,14 +32,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that go by {@code POST /raft}, to a peer that refuses streams. */
-class HttpPosterTest {
+class HttpPosterIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
     private PeerManager manager = new PeerManager(config().build(), reports);
 
-    HttpPosterTest() throws IOException {
+    HttpPosterIT() throws IOException {
         peer = ScriptedPeer.listening();
     }
 

@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots to a peer that takes no uploads: they have the same bytes as etcd's, and each failure is reported. */
-class SnapshotSenderTest {
+class SnapshotSenderIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
     private final Reports reports = new Reports();
@@ -66,7 +66,7 @@ class SnapshotSenderTest {
     private final ScriptedPeer peer;
     private PeerManager manager = new PeerManager(config().build(), reports);
 
-    SnapshotSenderTest() throws IOException {
+    SnapshotSenderIT() throws IOException {
         peer = ScriptedPeer.listening();
     }
 

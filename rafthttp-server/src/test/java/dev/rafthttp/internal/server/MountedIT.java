@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A transport in an application's own server, which has other protocols and other rules of trust. */
-class MountedTest {
+class MountedIT {
     private static final MemberId PEER = ReceivingMember.PEER;
 
     private final LogLines log = LogLines.of(ListeningTransport.class);

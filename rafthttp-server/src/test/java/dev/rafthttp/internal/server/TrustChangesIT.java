@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client was member 2 when it came, and is no longer. */
-class TrustChangesTest {
+class TrustChangesIT {
     private static final MemberId PEER = ReceivingMember.PEER;
     private static final List<URI> NEW_URLS = List.of(URI.create("https://127.0.0.1:1"));
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a writer has written, a reader reads. */
-class TraceFileTest {
+class TraceFileIT {
     private static final String TIME = "2026-12-24T03:30:00Z";
 
     /** The sink has enough when it has this message. */
