@@ -5,7 +5,7 @@
 #   curl http://127.0.0.1:8083/kv/greeting
 #
 # A node knows nothing of the network: it speaks to its sidecar over a Unix socket, in a volume that the two share, and the
-# sidecars speak to each other. docs/cluster-tests.md breaks it in every way.
+# sidecars speak to each other. docs/design/cluster-tests.md breaks it in every way.
 
 x-sidecar: &sidecar
   image: rafthttp
@@ -18,7 +18,7 @@ x-sidecar-environment: &sidecar-environment
   # At any address, since that of the container changes when it is connected to the network again.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
-  # An ERROR line tells of a member that breaks a promise of Raft: docs/safety.md.
+  # An ERROR line tells of a member that breaks a promise of Raft: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
   JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1

@@ -945,7 +945,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What a release has beside its jars: docs/releasing.md. .ci/reproducible builds it too. -->
+      <!-- What a release has beside its jars: docs/design/releasing.md. .ci/reproducible builds it too. -->
       <id>release</id>
       <properties>
         <documentation.phase>package</documentation.phase>

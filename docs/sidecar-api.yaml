@@ -3,7 +3,7 @@ info:
   title: rafthttp sidecar, the node side
   version: "1"
   description: |
-    The HTTP API that a sidecar serves to its Raft node, at `--listen-node`. docs/sidecar.md explains it.
+    The HTTP API that a sidecar serves to its Raft node, at `--listen-node`. docs/guides/sidecar.md explains it.
 
     IDs are hexadecimal without leading zeroes. Only within messages they are decimal strings, like all 64-bit numbers there:
     a message in JSON is protobuf's mapping of `raftpb.Message`.
@@ -743,7 +743,7 @@ paths:
     get:
       operationId: faults
       summary: The rules for faults, and what they have done.
-      description: docs/faults.md explains the rules. The sidecar must be started with `--enable-faults`.
+      description: docs/guides/testing-with-faults.md explains the rules. The sidecar must be started with `--enable-faults`.
       responses:
         "200":
           $ref: "#/components/responses/Faults"
@@ -805,7 +805,7 @@ paths:
     get:
       operationId: safety
       summary: The violations of Raft's safety properties that were found in the messages of this member.
-      description: docs/safety.md explains the properties. The sidecar must be started with `--check-safety`.
+      description: docs/guides/safety-checker.md explains the properties. The sidecar must be started with `--check-safety`.
       responses:
         "200":
           description: What was found so far.
@@ -907,7 +907,7 @@ paths:
       summary: Metrics for Prometheus.
       responses:
         "200":
-          description: Prometheus' text format. docs/metrics.md lists the metrics.
+          description: Prometheus' text format. docs/reference/metrics.md lists the metrics.
           content:
             text/plain:
               schema:
@@ -945,7 +945,7 @@ paths:
       operationId: history
       summary: The values of some metrics in the last 15 minutes, for charts.
       description: |
-        Counts and gauges are those of `/metrics`, of which docs/metrics.md lists the names. Of a histogram there are the number
+        Counts and gauges are those of `/metrics`, of which docs/reference/metrics.md lists the names. Of a histogram there are the number
         and the sum.
       responses:
         "200":
@@ -979,7 +979,7 @@ paths:
   /:
     get:
       operationId: page
-      summary: The dashboard, which shows the cluster. docs/dashboard.md explains it.
+      summary: The dashboard, which shows the cluster. docs/guides/monitoring.md explains it.
       description: The page and its files need no token. The page asks the user for it.
       security: []
       responses:
@@ -2093,7 +2093,7 @@ components:
           items:
             $ref: "#/components/schemas/PeerStatus"
     Raft:
-      description: What the messages that pass show of Raft (docs/raft.md). What they do not show is absent. `state` to `followers` are about group 0.
+      description: What the messages that pass show of Raft (docs/reference/raft-status.md). What they do not show is absent. `state` to `followers` are about group 0.
       type: object
       required: [state, followers, unreachable, elections, outages]
       additionalProperties: false

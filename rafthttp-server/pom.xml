@@ -34,7 +34,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The example of docs/embedding.md. -->
+      <!-- The example of docs/guides/library.md. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
       <scope>test</scope>

@@ -6,7 +6,7 @@
 # ETCD_VERSION in the environment chooses the version of etcd when the images are built: ETCD_VERSION=3.5.30 docker compose … build
 #
 # A member and its relay have a network of their own, in which the relay is every other member: etcd -> relay -> relay -> etcd.
-# A relay keeps a snapshot for its member below /var/lib/rafthttp until it is complete: docs/relay.md#snapshots.
+# A relay keeps a snapshot for its member below /var/lib/rafthttp until it is complete: docs/guides/relay.md#snapshots.
 
 x-relay: &relay
   image: rafthttp
@@ -16,7 +16,7 @@ x-relay: &relay
 x-relay-environment: &relay-environment
   RAFTHTTP_INITIAL_CLUSTER: &frontends a=http://frontend-a:2371,b=http://frontend-b:2372,c=http://frontend-c:2373
   RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
-  # An ERROR line tells of a member that breaks a promise of Raft: docs/safety.md.
+  # An ERROR line tells of a member that breaks a promise of Raft: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
   JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1

@@ -7,7 +7,7 @@
 # RAFT_NODE in the environment chooses the store: go, which is examples/go-raft; sharded, which is examples/go-raft/sharded with
 # 64 groups; or rust, which is examples/rust-raft.
 #
-# A node reaches its sidecar over a Unix socket, as in docker-compose.yml. docs/cluster-tests.md breaks both.
+# A node reaches its sidecar over a Unix socket, as in docker-compose.yml. docs/design/cluster-tests.md breaks both.
 
 x-sidecar: &sidecar
   image: rafthttp
@@ -20,7 +20,7 @@ x-sidecar-environment: &sidecar-environment
   # At any address, since that of the container changes when it is connected to the network again.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
-  # An ERROR line tells of a member that breaks a promise of Raft: docs/safety.md.
+  # An ERROR line tells of a member that breaks a promise of Raft: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
   JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1

@@ -1,4 +1,4 @@
-# Alerts for sidecars, relays and programs that embed the library. docs/operations.md says what to do about each.
+# Alerts for sidecars, relays and programs that embed the library. docs/guides/operations.md says what to do about each.
 # Change the values to those of your cluster. They assume an election timeout of 1 s and a scrape every 15 s.
 groups:
   - name: rafthttp

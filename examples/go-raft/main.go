@@ -1,5 +1,5 @@
 // A replicated key-value store on go.etcd.io/raft, with its log on disk. Its members talk to each other through rafthttp
-// sidecars only. docs/your-raft-library.md starts three of them.
+// sidecars only. docs/guides/your-raft-library.md starts three of them.
 package main
 
 import (

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 
 /**
  * The smallest node that talks to a rafthttp sidecar, with Java's own HTTP client. A Java node need not: it can be its own
- * transport, as docs/embedding.md shows.
+ * transport, as docs/guides/library.md shows.
  *
  * <pre>java -cp rafthttp-core.jar:protobuf-java.jar Node.java [SIDECAR-URL [BEATS]]</pre>
  *

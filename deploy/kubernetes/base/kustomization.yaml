@@ -1,4 +1,4 @@
-# A Raft cluster of three members, each a pod with the node and its sidecar: docs/kubernetes.md.
+# A Raft cluster of three members, each a pod with the node and its sidecar: docs/guides/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
 // A sharded key-value store: the keys are spread over many groups of go.etcd.io/raft. All groups of a member share one goroutine,
-// one log on disk, and one rafthttp sidecar. docs/your-raft-library.md starts three members.
+// one log on disk, and one rafthttp sidecar. docs/guides/your-raft-library.md starts three members.
 package main
 
 import (

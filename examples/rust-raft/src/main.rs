@@ -1,5 +1,5 @@
 //! A replicated key-value store on raft-rs, with its log on disk. Its members talk to each other through rafthttp sidecars
-//! only. docs/your-raft-library.md starts three of them.
+//! only. docs/guides/your-raft-library.md starts three of them.
 
 mod disk;
 mod store;

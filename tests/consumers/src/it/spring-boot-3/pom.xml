@@ -16,7 +16,7 @@
   <version>1</version>
 
   <properties>
-    <!-- As docs/embedding.md says. -->
+    <!-- As docs/guides/library.md says. -->
     <jetty.version>@jetty.version@</jetty.version>
   </properties>
 

@@ -407,7 +407,7 @@ public final class JettyRaftTransport implements RaftTransport {
         /**
          * Compresses streams and snapshots to and from the peers of {@link Dialect#PUSH} that have the same algorithm; others are not
          * affected. Default: none. The sizes of compressed messages reveal something about their content, also under TLS:
-         * see docs/security.md.
+         * see docs/design/security.md.
          *
          * @param algorithm such as {@code new ZstdCompression()} of {@code rafthttp-zstd}
          */

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** The lines about metrics on the page about embedding are in this class, and do what the page says. */
 class EmbeddedMetricsTest {
-    private static final Path PAGE = Checkout.resolve("docs/embedding.md");
+    private static final Path PAGE = Checkout.resolve("docs/guides/library.md");
     private static final Path THIS =
             Path.of("src", "test", "java", "dev", "rafthttp", "examples", "EmbeddedMetricsTest.java");
     private static final Pattern BLOCK = Pattern.compile("```java\n([^`]*Metrics[^`]*)```");

@@ -1,4 +1,4 @@
-/** The code that README.md and docs/embedding.md show. */
+/** The code that README.md and docs/guides/library.md show. */
 @NullMarked
 package dev.rafthttp.examples;
 

@@ -6,7 +6,7 @@ import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 
 /**
- * A fault in messages, as docs/faults.md describes it: {@code drop(MsgHeartbeat).from("a").to("b")}. Immutable: each method
+ * A fault in messages, as docs/guides/testing-with-faults.md describes it: {@code drop(MsgHeartbeat).from("a").to("b")}. Immutable: each method
  * returns another fault.
  */
 public final class Fault {

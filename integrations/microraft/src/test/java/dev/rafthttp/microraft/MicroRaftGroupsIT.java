@@ -136,7 +136,7 @@ class MicroRaftGroupsIT {
         awaitValue(1, successor, "before");
     }
 
-    /** docs/choosing.md shows these lines. */
+    /** docs/guides/microraft.md shows these lines. */
     @Test
     void shouldTakeMemberIdsAsReplicaIdsWhenNothingIsConfigured() {
         MemberEndpoint local = MemberEndpoint.of(0x44, FreeUrls.next().toString());

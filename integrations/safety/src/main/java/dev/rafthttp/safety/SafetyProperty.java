@@ -2,7 +2,7 @@ package dev.rafthttp.safety;
 
 import java.util.Locale;
 
-/** What Raft promises, as its papers call it. docs/safety.md says how each property is checked. */
+/** What Raft promises, as its papers call it. docs/guides/safety-checker.md says how each property is checked. */
 public enum SafetyProperty {
     /** A term has at most one leader. */
     ELECTION_SAFETY,

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 final class JettyVersion {
     private static final String LINE = "12.1";
 
-    /** The oldest that the tests run on; docs/versioning.md. */
+    /** The oldest that the tests run on; docs/reference/versioning.md. */
     private static final int OLDEST_PATCH = 4;
 
     private static final Pattern RELEASE = Pattern.compile("(\\d+\\.\\d+)\\.(\\w+).*");

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The table of all results, as in docs/cluster-tests.md. */
+/** The table of all results, as in docs/design/cluster-tests.md. */
 final class Table {
     private static final double MILLIS_A_SECOND = 1e3;
 

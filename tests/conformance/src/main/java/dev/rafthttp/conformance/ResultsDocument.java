@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The part of docs/conformance.md that is made from reports: how many cases passed, and what happened in the others. */
+/** The part of docs/reference/conformance.md that is made from reports: how many cases passed, and what happened in the others. */
 final class ResultsDocument {
     // Not HTML comments, which are directives for the test that runs the commands of the docs.
     static final String BEGIN = "[//]: # (results, written by rafthttp-conformance document)\n\n";
@@ -65,7 +65,7 @@ final class ResultsDocument {
     /** The number of a section, as a link to it. */
     static String link(String heading) {
         String anchor = heading.toLowerCase(Locale.ROOT).replaceAll("[.']", "").replace(' ', '-');
-        return "[" + heading.substring(0, heading.indexOf('.')) + "](reference/protocol.md#" + anchor + ")";
+        return "[" + heading.substring(0, heading.indexOf('.')) + "](protocol.md#" + anchor + ")";
     }
 
     private static Map<String, List<Result>> byCase(List<Report> reports) {

@@ -24,6 +24,6 @@ class SectionsTest {
     @Test
     void shouldLinkTheHeadingWhenResultsCiteASection() {
         assertThat(ResultsDocument.link(Section.ETCD_DIALECT.heading()))
-                .isEqualTo("[10](reference/protocol.md#10-etcds-dialect)");
+                .isEqualTo("[10](protocol.md#10-etcds-dialect)");
     }
 }

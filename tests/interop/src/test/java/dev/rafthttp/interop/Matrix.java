@@ -18,7 +18,7 @@ import java.util.TreeMap;
 /**
  * Tries relays with each version of etcd, with each two versions that follow one another, and with upgrades: {@code
  * .ci/etcd-matrix [--write] [PART-OF-A-NAME]...}. With {@code --write}, a result is kept in a file until the same cell is run
- * again, and all of them are written into docs/compatibility.md.
+ * again, and all of them are written into docs/design/compatibility.md.
  */
 final class Matrix {
     private static final Gson GSON =
@@ -33,7 +33,7 @@ final class Matrix {
         this.write = write;
         this.out = out;
         results = home.resolve("tests/interop/compatibility.json");
-        document = home.resolve("docs/compatibility.md");
+        document = home.resolve("docs/design/compatibility.md");
     }
 
     public static void main(String[] args) throws IOException {

@@ -35,7 +35,7 @@ final class MatrixCell {
 
     /**
      * Members take snapshots from the first seconds on, as old ones have them. Without any, etcd 3.5 can take living members for
-     * removed ones when it begins again, and 3.6 then refuses them: see docs/compatibility.md.
+     * removed ones when it begins again, and 3.6 then refuses them: see docs/design/compatibility.md.
      */
     private static final String SNAPSHOTS = "--snapshot-count=100";
 

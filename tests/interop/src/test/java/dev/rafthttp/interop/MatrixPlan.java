@@ -52,7 +52,7 @@ record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
         return kind == Kind.UPGRADE ? name : name + "/" + String.join("+", versions);
     }
 
-    /** Where the relays stand, as docs/relay.md calls it. */
+    /** Where the relays stand, as docs/guides/relay.md calls it. */
     String place() {
         return form == Topology.Form.ONE_RELAY ? "alone" : "beside";
     }

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The part of docs/compatibility.md that is made from the results of {@link Matrix}. */
+/** The part of docs/design/compatibility.md that is made from the results of {@link Matrix}. */
 final class MatrixReport {
     // Not HTML comments, which are directives for the test that runs the commands of the docs.
     private static final String BEGIN = "[//]: # (results, written by .ci/etcd-matrix)\n\n";

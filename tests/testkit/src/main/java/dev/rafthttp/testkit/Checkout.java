@@ -20,7 +20,7 @@ public final class Checkout {
         return ROOT;
     }
 
-    /** The absolute path of a file in the checkout, such as {@code docs/metrics.md}. */
+    /** The absolute path of a file in the checkout, such as {@code docs/reference/metrics.md}. */
     public static Path resolve(String path) {
         return ROOT.resolve(path);
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * The object {@code raft} of {@code GET /v1/status}. What the messages do not show is empty. The components up to
- * {@code followers} are about group 0. docs/raft.md defines each field.
+ * {@code followers} are about group 0. docs/reference/raft-status.md defines each field.
  *
  * @param lastLeader the leader before, while there is none
  * @param silentSeconds since the last message of a leader, while there is none

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Grafana's board and Prometheus' alerts ask only for metrics and labels that docs/metrics.md lists. Other tests compare
+ * Grafana's board and Prometheus' alerts ask only for metrics and labels that docs/reference/metrics.md lists. Other tests compare
  * that page with what is exported.
  */
 class QueriesTest {

@@ -32,7 +32,7 @@ enum Rule {
             RaftChecks::proposals),
     REMOVAL("A node whose member was removed from the cluster stops.", "it to stop", RequestChecks::removal);
 
-    static final String PAGE = "docs/verify-node.md";
+    static final String PAGE = "docs/reference/verify-node.md";
 
     private final String text;
     private final String awaited;

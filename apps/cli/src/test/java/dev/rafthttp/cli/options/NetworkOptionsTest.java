@@ -57,7 +57,7 @@ class NetworkOptionsTest {
 
     @Test
     void shouldSetItsOwnTimeoutAndNameItsDefaultWhenAnOptionIsGiven() throws IOException {
-        String page = Files.readString(Checkout.resolve("docs/sidecar.md"));
+        String page = Files.readString(Checkout.resolve("docs/guides/sidecar.md"));
         for (OptionSpec option : timeOptions()) {
             String usual = option.description()[0].replaceAll(".*\\(default (.*)\\)", "$1");
             Duration other = Durations.read("", usual, errors).orElseThrow().plusMillis(1);

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * only then.
  *
  * @param name with all suffixes, as Prometheus shows it
- * @param help the meaning, as in docs/metrics.md
+ * @param help the meaning, as in docs/reference/metrics.md
  * @param reader adds the values of one transport
  */
 record Metric(MetricType type, String name, List<String> labels, String help, BiConsumer<Counted, Samples> reader) {

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The metrics of a transport for Micrometer. Their names are those of docs/metrics.md, without the suffixes
+ * The metrics of a transport for Micrometer. Their names are those of docs/reference/metrics.md, without the suffixes
  * {@code _total} of counters and {@code _seconds} of histograms, which Micrometer's registry for Prometheus adds.
  * Histograms have a count and a sum, but no buckets.
  */

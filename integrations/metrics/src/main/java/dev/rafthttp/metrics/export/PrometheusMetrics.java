@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The metrics of transports for Prometheus, which docs/metrics.md lists. Any thread.
+ * The metrics of transports for Prometheus, which docs/reference/metrics.md lists. Any thread.
  *
  * <p>Transports count in arrays of their own. Labels and snapshots are made when Prometheus asks. The series of a peer
  * disappear when the peer is removed, and so do those of a transport without peers.

@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The lines about MicroRaft in docs/choosing.md are from the program that runs here, or from the test of groups. */
+/** The lines about MicroRaft in docs/guides/microraft.md are from the program that runs here, or from the test of groups. */
 class ReplicatedListTest {
     private static final String PROGRAM =
             "integrations/microraft/src/test/java/dev/rafthttp/microraft/examples/ReplicatedList.java";
@@ -19,7 +19,7 @@ class ReplicatedListTest {
 
     @Test
     void shouldShowLinesOfTheProgram() throws IOException {
-        String page = Files.readString(Checkout.resolve("docs/choosing.md"));
+        String page = Files.readString(Checkout.resolve("docs/guides/microraft.md"));
         String source = (Files.readString(Checkout.resolve(PROGRAM)) + Files.readString(Checkout.resolve(GROUPS)))
                 .replaceAll("\\s", "");
 

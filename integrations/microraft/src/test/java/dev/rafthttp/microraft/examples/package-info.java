@@ -1,4 +1,4 @@
-/** The program that docs/choosing.md shows. */
+/** The program that docs/guides/microraft.md shows. */
 @NullMarked
 package dev.rafthttp.microraft.examples;
 

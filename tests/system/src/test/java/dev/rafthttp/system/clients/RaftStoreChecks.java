@@ -28,7 +28,7 @@ abstract class RaftStoreChecks {
     private static final int REMOVED = 3;
 
     /** Shows what the verification of such a node prints. */
-    private static final Path PAGE = Checkout.resolve("docs/verify-node.md");
+    private static final Path PAGE = Checkout.resolve("docs/reference/verify-node.md");
 
     private Path program;
 

@@ -51,7 +51,7 @@ class DocumentedCommandsIT {
     }
 
     /**
-     * Lets Java keep the classes of a sidecar, as docs/distribution.md says: each of the many starts that follow takes two thirds of
+     * Lets Java keep the classes of a sidecar, as docs/guides/installation.md says: each of the many starts that follow takes two thirds of
      * the time. The other commands of the same class path use most of these classes.
      */
     private static void keepClasses() throws Exception {

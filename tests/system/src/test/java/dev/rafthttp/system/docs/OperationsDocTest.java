@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** The page about operations explains every warning and error that the sources can log, and every alert. */
 class OperationsDocTest {
     private static final Path ROOT = Checkout.root();
-    private static final Path PAGE = ROOT.resolve(Path.of("docs", "operations.md"));
+    private static final Path PAGE = ROOT.resolve(Path.of("docs", "guides", "operations.md"));
 
     /** All that runs beside or in a member. */
     private static final List<String> SOURCES = List.of(
