@@ -47,7 +47,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The example of docs/tracing.md. -->
+      <!-- The example of docs/guides/monitoring.md. -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <scope>test</scope>

@@ -25,9 +25,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The program on the page about tracing is the one that runs here, between two sidecars. */
+/** The OpenTelemetry example of the monitoring guide is the one that runs here, between two sidecars. */
 class TracingDocTest extends SidecarFixture {
-    private static final Path PAGE = Checkout.resolve("docs/tracing.md");
+    private static final Path PAGE = Checkout.resolve("docs/guides/monitoring.md");
     private static final Path PROGRAM =
             Path.of("src", "test", "java", "dev", "rafthttp", "sidecar", "examples", "TapSpans.java");
 

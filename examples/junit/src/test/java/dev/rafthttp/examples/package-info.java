@@ -1,4 +1,4 @@
-/** What docs/testing-your-raft.md shows. */
+/** What docs/guides/testing-with-faults.md shows. */
 @NullMarked
 package dev.rafthttp.examples;
 

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** docs/testing-your-raft.md shows the tests of examples/junit, which the build compiles and runs. */
+/** docs/guides/testing-with-faults.md shows the tests of examples/junit, which the build compiles and runs. */
 class TestingDocTest {
     private static final int MOST_LINES = 40;
 
@@ -19,7 +19,7 @@ class TestingDocTest {
                 Checkout.resolve("examples/junit/src/test/java/dev/rafthttp/examples/" + name + ".java"));
         String test = source.substring(source.indexOf("class " + name));
 
-        assertThat(Files.readString(Checkout.resolve("docs/testing-your-raft.md")))
+        assertThat(Files.readString(Checkout.resolve("docs/guides/testing-with-faults.md")))
                 .contains("```java\n" + test + "```");
         assertThat(test.lines().count()).isLessThan(MOST_LINES);
     }

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Makes a span for each MsgApp with entries. It ends when the follower answers that it has stored them. */
+/** Makes a span for each MsgApp with entries. It ends when the follower acknowledges them. */
 public final class TapSpans {
     private final Tracer tracer;
     private final Map<String, Span> open = new HashMap<>();

@@ -23,7 +23,7 @@ class ReplicatedListTest {
         String source = (Files.readString(Checkout.resolve(PROGRAM)) + Files.readString(Checkout.resolve(GROUPS)))
                 .replaceAll("\\s", "");
 
-        assertThat(page).contains("(../" + PROGRAM + ")");
+        assertThat(page).contains("`" + PROGRAM + "`");
         assertThat(Pattern.compile("```java\n([^`]*)```").matcher(page).results())
                 .isNotEmpty()
                 .allSatisfy(block -> assertThat(source).contains(block.group(1).replaceAll("\\s", "")));

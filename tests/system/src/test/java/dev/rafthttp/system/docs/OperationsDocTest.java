@@ -17,10 +17,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The page about operations explains every warning and error that the sources can log, and every alert. */
+/** The documentation explains every warning and error that the sources can log, and every alert. */
 class OperationsDocTest {
     private static final Path ROOT = Checkout.root();
-    private static final Path PAGE = ROOT.resolve(Path.of("docs", "guides", "operations.md"));
+    private static final Path OPERATIONS = ROOT.resolve(Path.of("docs", "guides", "operations.md"));
+    private static final Path LOG_MESSAGES = ROOT.resolve(Path.of("docs", "reference", "log-messages.md"));
 
     /** All that runs beside or in a member. */
     private static final List<String> SOURCES = List.of(
@@ -106,7 +107,7 @@ class OperationsDocTest {
                 .flatMap(OperationsDocTest::javaFiles)
                 .flatMap(OperationsDocTest::logged)
                 .collect(Collectors.toCollection(TreeSet::new));
-        Set<String> explained = read(PAGE)
+        Set<String> explained = read(LOG_MESSAGES)
                 .lines()
                 .flatMap(line -> ROW.matcher(line).results())
                 .map((MatchResult row) -> row.group(1) + " " + row.group(2))
@@ -120,6 +121,6 @@ class OperationsDocTest {
     void shouldSayWhatToDoAboutEachAlert() {
         Path rules = ROOT.resolve(Path.of("docs", "prometheus", "rules.yml"));
 
-        assertThat(groups(ALERT_ROW, read(PAGE))).isNotEmpty().isEqualTo(groups(ALERT, read(rules)));
+        assertThat(groups(ALERT_ROW, read(OPERATIONS))).isNotEmpty().isEqualTo(groups(ALERT, read(rules)));
     }
 }
