@@ -8,7 +8,7 @@ info:
     IDs are hexadecimal without leading zeroes. Only within messages they are decimal strings, like all 64-bit numbers there:
     a message in JSON is protobuf's mapping of `raftpb.Message`.
 
-    A request that a web page of another site makes a browser send is answered 403, and so is, without a token, a request
+    A request that a web page of another site makes a browser send gets status 403, and so does, without a token, a request
     whose `Host` is not loopback.
 servers:
   - url: http://127.0.0.1:2381
@@ -68,7 +68,7 @@ paths:
       summary: Read received messages, for as long as the connection lasts.
       description: |
         There is one reader at a time. When a newer reader connects, the response to the older one ends. While there is no reader,
-        4,096 messages or 64 MiB (less in a small heap) wait; then the peers are held back.
+        4,096 messages or 64 MiB (less in a small heap) wait; then backpressure applies to the peers.
       responses:
         "200":
           description: Messages as they arrive, as frames or, with `Accept` of JSON, as objects, one per line.
@@ -428,17 +428,17 @@ paths:
       summary: Get the snapshot data of a received MsgSnap, by the term and index in its metadata.
       description: |
         Later snapshot data of the same term and index replaces this one at once. A response that has begun continues with the earlier
-        one. The `ETag` is strong, for `If-Range` and `If-None-Match`. A request for several ranges is answered with the whole.
+        one. The `ETag` is strong, for `If-Range` and `If-None-Match`. A request for several ranges gets the whole.
       parameters:
         - $ref: "#/components/parameters/Range"
         - name: If-Range
           in: header
-          description: Answer with the range only if the snapshot data has this `ETag`, otherwise with the whole.
+          description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: Answer 304 if the snapshot data has one of these `ETag`s.
+          description: Respond with 304 if the snapshot data has one of these `ETag`s.
           schema:
             type: string
         - $ref: "#/components/parameters/IfModifiedSince"
@@ -543,12 +543,12 @@ paths:
         - $ref: "#/components/parameters/Range"
         - name: If-Range
           in: header
-          description: Answer with the range only if the snapshot data has this `ETag`, otherwise with the whole.
+          description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
           schema:
             type: string
         - name: If-None-Match
           in: header
-          description: Answer 304 if the snapshot data has one of these `ETag`s.
+          description: Respond with 304 if the snapshot data has one of these `ETag`s.
           schema:
             type: string
         - $ref: "#/components/parameters/IfModifiedSince"
@@ -978,16 +978,16 @@ paths:
           $ref: "#/components/responses/NoBody"
   /:
     get:
-      operationId: page
+      operationId: dashboard
       summary: The dashboard, which shows the cluster. docs/guides/monitoring.md explains it.
-      description: The page and its files need no token. The page asks the user for it.
+      description: The dashboard and its files need no token. The dashboard asks the user for it.
       security: []
       responses:
         "200":
-          description: The page.
+          description: The dashboard.
           headers:
             Content-Security-Policy:
-              description: The page runs only its own scripts, and talks only to this API.
+              description: The dashboard runs only its own scripts, and talks only to this API.
               required: true
               schema:
                 type: string
@@ -1000,7 +1000,7 @@ paths:
         "405":
           $ref: "#/components/responses/NotAllowed"
     head:
-      operationId: headPage
+      operationId: headDashboard
       summary: The response of GET, without the body.
       security: []
       responses:
@@ -2228,7 +2228,7 @@ components:
     RaftRound:
       description: One candidate's requests for votes in one term, and the responses.
       type: object
-      required: [candidate, term, preVote, granted, rejected, unanswered]
+      required: [candidate, term, preVote, granted, rejected, noResponse]
       additionalProperties: false
       properties:
         candidate:
@@ -2245,7 +2245,7 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Id"
-        unanswered:
+        noResponse:
           type: array
           items:
             $ref: "#/components/schemas/Id"
@@ -2379,7 +2379,7 @@ components:
           type: string
           format: date-time
         reason:
-          description: The peer's URL and answer.
+          description: The peer's URL and response.
           type: string
     PeerStatus:
       type: object

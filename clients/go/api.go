@@ -31,7 +31,7 @@ type StatusError struct {
 }
 
 func (e *StatusError) Error() string {
-	return fmt.Sprintf("the sidecar answers %d: %s", e.Status, e.Text)
+	return fmt.Sprintf("the sidecar responds with %d: %s", e.Status, e.Text)
 }
 
 // api makes requests to the sidecar.

@@ -67,7 +67,7 @@ func drain(raft *notebook) {
 func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 	finish := "id: 1\nevent: snapshot-status\ndata: {\"peer\": \"3\", \"status\": \"finish\"}\n\n"
 	post := func(t *testing.T, client *Client[letter], wanted int) {
-		err := client.SendSnapshot(context.Background(), letter{'s', 3, "snapshot"}, strings.NewReader("database"))
+		err := client.SendSnapshot(context.Background(), letter{'s', 3, "snapshot"}, strings.NewReader("contents"))
 		var refused *StatusError
 		if wanted == 202 && err != nil || wanted != 202 && (!errors.As(err, &refused) || refused.Status != wanted) {
 			t.Fatalf("%v, expected status %d", err, wanted)
@@ -90,7 +90,7 @@ func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
 		"with data, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
 			post(t, c, 202)
 			expect(t, p.snapshots, "3 snapshot")
-			expect(t, p.snapshots, "database")
+			expect(t, p.snapshots, "contents")
 			p.events <- finish
 		}, true},
 		"from a file, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {

@@ -98,7 +98,7 @@ type fakeSidecar struct {
 
 	mutex sync.Mutex
 	run   string
-	// Answers instead of 202 to a posted snapshot.
+	// The status to return instead of 202 for a posted snapshot.
 	snapshotStatus int
 	// The connection of the present POST /v1/messages.
 	post net.Conn

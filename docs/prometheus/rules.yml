@@ -9,7 +9,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus"
+          summary: "{{ $labels.instance }} does not respond to Prometheus"
 
       - alert: RafthttpNoLeader
         expr: rafthttp_raft_groups{state="leaderless"} > 0
@@ -89,7 +89,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One of 100 answers of member {{ $labels.To }} takes longer than {{ $value | humanizeDuration }}"
+          summary: "One of 100 responses of member {{ $labels.To }} takes longer than {{ $value | humanizeDuration }}"
 
       - alert: RafthttpPeerSlow
         expr: rafthttp_peer_slow == 1

@@ -3,8 +3,8 @@
 //
 //	go run . [-node http://127.0.0.1:2381] [-beats N]
 //
-// Sends a heartbeat to every peer each half second and answers those that come; where your Raft would be, it prints. It waits
-// for a sidecar that is away. With -beats it ends when N of its own have been answered; when its member has been removed from
+// Sends a heartbeat to every peer each half second and responds to those that come; where your Raft would be, it prints. It waits
+// for a sidecar that is away. With -beats it ends when N of its own have received a response; when its member has been removed from
 // the cluster, it ends with status 3. Messages are frames both ways, a u64 length, big-endian, and a raftpb.Message, in one
 // request each that lasts as long as the program.
 package main
@@ -29,27 +29,27 @@ import (
 )
 
 type node struct {
-	sidecar  string
-	out      chan *raftpb.Message
-	answered atomic.Int64
-	run      string
+	sidecar   string
+	out       chan *raftpb.Message
+	responses atomic.Int64
+	run       string
 }
 
 func main() {
 	sidecar := flag.String("node", "http://127.0.0.1:2381", "the sidecar's --listen-node")
-	beats := flag.Int64("beats", 0, "end when so many are answered (0: never)")
+	beats := flag.Int64("beats", 0, "end after so many responses (0: never)")
 	flag.Parse()
 	n := &node{sidecar: *sidecar, out: make(chan *raftpb.Message, 1024)}
 	go again("send", n.send)
 	go again("read", n.read)
 	go again("events", n.listen)
-	for number := 1; *beats == 0 || n.answered.Load() < *beats; number++ {
+	for number := 1; *beats == 0 || n.responses.Load() < *beats; number++ {
 		if err := n.beat(number); err != nil {
 			log.Printf("beat: %v; again", err)
 		}
 		time.Sleep(500 * time.Millisecond)
 	}
-	fmt.Printf("%d heartbeats answered\n", n.answered.Load())
+	fmt.Printf("%d heartbeat responses\n", n.responses.Load())
 }
 
 func (n *node) beat(number int) error {
@@ -75,7 +75,7 @@ func (n *node) step(m *raftpb.Message) {
 	case raftpb.MsgHeartbeat:
 		n.out <- &raftpb.Message{Type: raftpb.MsgHeartbeatResp.Enum(), From: m.To, To: m.From, Term: m.Term, Context: m.Context}
 	case raftpb.MsgHeartbeatResp:
-		n.answered.Add(1)
+		n.responses.Add(1)
 	}
 }
 

@@ -28,10 +28,10 @@ import java.util.regex.Pattern;
  *
  * <pre>java -cp rafthttp-core.jar:protobuf-java.jar Node.java [SIDECAR-URL [BEATS]]</pre>
  *
- * Sends a heartbeat to every peer each half second and answers those that come; where your Raft would be, it prints. It waits for
- * a sidecar that is away. With BEATS it ends when so many of its own have been answered; when its member has been removed from
- * the cluster, it ends with status 3. Messages are frames both ways, a u64 length, big-endian, and a
- * raftpb.Message, in one request each that lasts as long as the program.
+ * Sends a heartbeat to every peer each half second and responds to those that come; where your Raft would be, it
+ * prints. It waits for a sidecar that is away. With BEATS it ends when so many of its own have received a response;
+ * when its member has been removed from the cluster, it ends with status 3. Messages are frames both ways, a u64
+ * length, big-endian, and a raftpb.Message, in one request each that lasts as long as the program.
  */
 class Node {
     private static final long SEND_EVERY_MILLIS = 500;
@@ -40,7 +40,7 @@ class Node {
 
     private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final BlockingQueue<Message> out = new LinkedBlockingQueue<>(1024);
-    private final AtomicInteger answered = new AtomicInteger();
+    private final AtomicInteger responses = new AtomicInteger();
     private final URI sidecar;
     private String run = "";
 
@@ -54,7 +54,7 @@ class Node {
         again("send", node::send);
         again("read", node::read);
         again("events", node::listen);
-        while (node.answered.get() < beats) {
+        while (node.responses.get() < beats) {
             try {
                 node.beat();
             } catch (IOException e) {
@@ -62,7 +62,7 @@ class Node {
             }
             Thread.sleep(SEND_EVERY_MILLIS);
         }
-        System.out.println(node.answered + " heartbeats answered");
+        System.out.println(node.responses + " heartbeat responses");
         System.exit(0);
     }
 
@@ -85,7 +85,7 @@ class Node {
                     .setContext(message.getContext())
                     .build());
         } else if (message.getType() == MessageType.MsgHeartbeatResp) {
-            answered.incrementAndGet();
+            responses.incrementAndGet();
         }
     }
 

@@ -3,8 +3,8 @@
 
     node.py [--node http://127.0.0.1:2381] [--token-file FILE] [--beats N]
 
-Sends a heartbeat to every peer each half second and answers those that come; where your Raft would be, it prints. It waits for
-a sidecar that is away. With --beats it ends when N of its own have been answered; when its member has been removed from the
+Sends a heartbeat to every peer each half second and responds to those that come; where your Raft would be, it prints. It waits for
+a sidecar that is away. With --beats it ends when N of its own have received a response; when its member has been removed from the
 cluster, it ends with status 3. Messages are JSON, protobuf's mapping of raftpb.Message: 64-bit numbers, IDs among them, are
 decimal strings. That is easy to read; for speed, the Go and Java examples use binary frames.
 """
@@ -72,7 +72,7 @@ class Node:
         self.sidecar = sidecar
         self.member = None
         self.run = None
-        self.answered = 0
+        self.responses = 0
         self.removed = False
 
     def beat(self, number):
@@ -89,7 +89,7 @@ class Node:
             self.sidecar.send({"type": "MsgHeartbeatResp", "from": message["to"], "to": message["from"],
                                "term": message["term"], "context": message.get("context", "")})
         elif message["type"] == "MsgHeartbeatResp":
-            self.answered += 1
+            self.responses += 1
 
     def happened(self, name, data):
         if name == "run":
@@ -118,7 +118,7 @@ def main():
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--node", default="http://127.0.0.1:2381")
     options.add_argument("--token-file")
-    options.add_argument("--beats", type=int, default=0, help="end when so many are answered (default: never)")
+    options.add_argument("--beats", type=int, default=0, help="end after so many responses (default: never)")
     given = options.parse_args()
     token = None
     if given.token_file:
@@ -143,9 +143,9 @@ def main():
     number = [0]
     for what, do in (("read", read), ("events", listen), ("beat", beat)):
         threading.Thread(target=again, args=(what, do), daemon=True).start()
-    while not node.removed and (given.beats == 0 or node.answered < given.beats):
+    while not node.removed and (given.beats == 0 or node.responses < given.beats):
         time.sleep(0.1)
-    print("%d heartbeats answered" % node.answered)
+    print("%d heartbeat responses" % node.responses)
     sys.exit(REMOVED if node.removed else 0)
 
 

@@ -199,7 +199,7 @@ impl ResponseBody {
         while let Some(piece) = self.piece().await? {
             self.buffer.extend_from_slice(&piece);
             if self.buffer.len() > MAX_TEXT_BYTES {
-                return Err(io::Error::other(format!("the answer has more than {MAX_TEXT_BYTES} bytes")).into());
+                return Err(io::Error::other(format!("the response has more than {MAX_TEXT_BYTES} bytes")).into());
             }
         }
         Ok(self.buffer.split().freeze())

@@ -13,7 +13,7 @@ use raft::eraftpb::Message;
 
 pub(crate) struct FakeSidecar {
     pub url: String,
-    /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATABASE", "peers JSON", and "deleted PATH".
+    /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATA", "peers JSON", and "deleted PATH".
     pub told: Receiver<String>,
     /// What the node is sent, as text/event-stream and as frames. An empty text ends the response.
     pub events: Sender<Vec<u8>>,
@@ -154,7 +154,7 @@ impl Script {
                 self.tell(format!("snapshot {message} {data}"));
                 respond(&mut request, *self.snapshot.lock().unwrap(), b"");
             }
-            "GET /v1/snapshots/7-1200" => respond(&mut request, *self.snapshot.lock().unwrap(), b"database"),
+            "GET /v1/snapshots/7-1200" => respond(&mut request, *self.snapshot.lock().unwrap(), b"contents"),
             "PUT /v1/peers" => {
                 self.tell(format!("peers {}", String::from_utf8(body.rest(&mut request)).unwrap()));
                 respond(&mut request, "200 OK", b"");

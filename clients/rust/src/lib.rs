@@ -107,7 +107,7 @@ pub enum Error {
     #[error("{0}")]
     Config(String),
     /// The sidecar refuses the request.
-    #[error("the sidecar answers {status}: {text}")]
+    #[error("the sidecar responds with {status}: {text}")]
     Refused {
         /// The status of HTTP.
         status: u16,

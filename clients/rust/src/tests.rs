@@ -225,8 +225,8 @@ fn a_snapshot_with_data_ends_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
     end_snapshot(
         |fake, tested| {
-            tested.client.send_snapshot(&snapshot, "database".as_bytes()).unwrap();
-            expect(fake, "snapshot 3 snapshot database");
+            tested.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
+            expect(fake, "snapshot 3 snapshot contents");
             fake.events.send(FINISHED.into()).unwrap();
         },
         SnapshotStatus::Finish,
@@ -234,14 +234,14 @@ fn a_snapshot_with_data_ends_once() {
     end_snapshot(
         |fake, tested| {
             *fake.script.snapshot.lock().unwrap() = "503 Service Unavailable";
-            let refused = tested.client.send_snapshot(&snapshot, "database".as_bytes());
+            let refused = tested.client.send_snapshot(&snapshot, "contents".as_bytes());
             assert!(matches!(refused, Err(Error::Refused { status: 503, .. })), "{refused:?}");
         },
         SnapshotStatus::Failure,
     );
     end_snapshot(
         |fake, tested| {
-            tested.client.send_snapshot(&snapshot, "database".as_bytes()).unwrap();
+            tested.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
             fake.restart();
         },
         SnapshotStatus::Failure,
@@ -300,7 +300,7 @@ fn received_data_is_deleted_when_all_of_it_was_taken() {
     *fake.script.snapshot.lock().unwrap() = "404 Not Found";
     assert!(matches!(receive(), Err(Error::Refused { status: 404, .. })));
     *fake.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 8";
-    assert_eq!(receive().unwrap(), "database");
+    assert_eq!(receive().unwrap(), "contents");
     expect(&fake, "DELETE /v1/snapshots/7-1200");
 }
 

@@ -1,4 +1,4 @@
-# Three members do without one, and no more. With five members one at a time leaves room for an accident.
+# Three members do without one, and no more. With five members one at a time leaves a margin for an accident.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

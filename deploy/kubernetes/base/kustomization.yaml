@@ -7,7 +7,7 @@ resources:
   - services.yaml
   - statefulset.yaml
 configMapGenerator:
-  # As many members as the StatefulSet has replicas. IDs are derived from this list: it is for life, as the page says.
+  # As many members as the StatefulSet has replicas. IDs are derived from this list: it is for life, as the documentation says.
   - name: rafthttp-members
     literals:
       - "RAFTHTTP_INITIAL_CLUSTER=\

@@ -34,7 +34,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
-        # A wish, so that the cluster comes up on a single machine too.
+        # Only a preference, so that the cluster comes up on a single machine too.
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway

@@ -44,13 +44,13 @@ type store struct {
 	// While a replica does not respond, it gets only one of so many heartbeats: five in an election timeout.
 	thinning int
 
-	mutex      sync.Mutex     // Guards what follows. It is not held while the disk is written.
-	replicas   []*replica     // Group 1 comes first.
-	due        []*replica     // Those that may have a Ready.
-	unanswered map[uint64]int // By the ID of a follower, the heartbeats that were due since its last response.
-	waiting    map[uint64]chan struct{}
-	snapshots  int // How many have come from leaders.
-	heartbeats int // How many have come, responses too.
+	mutex       sync.Mutex     // Guards what follows. It is not held while the disk is written.
+	replicas    []*replica     // Group 1 comes first.
+	due         []*replica     // Those that may have a Ready.
+	outstanding map[uint64]int // By the ID of a follower, the heartbeats that were due since its last response.
+	waiting     map[uint64]chan struct{}
+	snapshots   int // How many have come from leaders.
+	heartbeats  int // How many have come, responses too.
 }
 
 // quiet leaves out Raft's lines of level INFO: a dozen for each group and election.
@@ -61,7 +61,7 @@ func (quiet) Infof(string, ...any) {}
 
 func open(layout layout, folder string, electionTicks int) *store {
 	s := &store{layout: layout, wake: make(chan struct{}, 1), thinning: max(1, electionTicks/5),
-		unanswered: map[uint64]int{}, waiting: map[uint64]chan struct{}{}}
+		outstanding: map[uint64]int{}, waiting: map[uint64]chan struct{}{}}
 	storages := map[uint64]*raft.MemoryStorage{}
 	for group := uint64(1); group <= s.groups; group++ {
 		storages[group] = s.newStorage(group)
@@ -128,7 +128,7 @@ func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
 			s.heartbeats++
 		case raftpb.MsgHeartbeatResp:
 			s.heartbeats++
-			delete(s.unanswered, m.GetFrom())
+			delete(s.outstanding, m.GetFrom())
 		}
 		return node.Step(m)
 	})
@@ -231,8 +231,8 @@ func (s *store) isSurplus(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat {
 		return false
 	}
-	earlier := s.unanswered[m.GetTo()]
-	s.unanswered[m.GetTo()]++
+	earlier := s.outstanding[m.GetTo()]
+	s.outstanding[m.GetTo()]++
 	return earlier%s.thinning != 0
 }
 

@@ -154,7 +154,7 @@ impl Store {
         self.client.set_peers(urls.iter().map(|(&id, url)| (id, vec![url.clone()])), removed.iter().copied());
     }
 
-    /// Proposes something, or returns the response. What is proposed is answered when it has been applied.
+    /// Proposes something, or returns the response. A proposal gets its response when it has been applied.
     fn ask(&mut self, id: Vec<u8>, what: &str, body: String) -> Result<Option<String>> {
         match what.split('/').collect::<Vec<_>>()[..] {
             ["PUT", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, Some(body)))?)?,

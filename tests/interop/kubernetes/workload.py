@@ -96,7 +96,7 @@ def conditions():
 def add_node(i):
     name, ip, zone = f"pool-{R.choice('abc')}-{hexa(8)}-{hexa(4)}", f"10.{SEED % 200}.{R.randint(0, 63)}.{R.randint(2, 250)}", R.choice("abc")
     cpu = R.choice((16, 32, 64))
-    room = {"cpu": str(cpu), "memory": f"{cpu * 4096000 + R.randint(0, 9999)}Ki", "pods": "110", "ephemeral-storage": "203056560Ki", "hugepages-2Mi": "0"}
+    capacity = {"cpu": str(cpu), "memory": f"{cpu * 4096000 + R.randint(0, 9999)}Ki", "pods": "110", "ephemeral-storage": "203056560Ki", "hugepages-2Mi": "0"}
     images = sorted(R.sample(IMAGES, R.randint(20, 50)), key=lambda x: -DIGEST[x][1])
     node = call("POST", "/api/v1/nodes", {
         "metadata": {"name": name, "annotations": {"node.alpha.kubernetes.io/ttl": "0", "volumes.kubernetes.io/controller-managed-attach-detach": "true",
@@ -105,7 +105,7 @@ def add_node(i):
                                 "node.kubernetes.io/instance-type": f"standard-{cpu}", "topology.kubernetes.io/region": "north-1",
                                 "topology.kubernetes.io/zone": "north-1" + zone}},
         "spec": {"podCIDR": f"10.244.{i}.0/24", "providerID": f"cloud:///north-1{zone}/i-{hexa(17)}"},
-        "status": {"capacity": room, "allocatable": room, "conditions": [dict(c, lastTransitionTime=now()) for c in conditions()],
+        "status": {"capacity": capacity, "allocatable": capacity, "conditions": [dict(c, lastTransitionTime=now()) for c in conditions()],
                    "addresses": [{"type": "InternalIP", "address": ip}, {"type": "Hostname", "address": name}],
                    "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}},
                    "images": [{"names": [x.split(":")[0] + "@sha256:" + DIGEST[x][0], x], "sizeBytes": DIGEST[x][1]} for x in images],

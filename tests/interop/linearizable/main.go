@@ -143,14 +143,14 @@ func main() {
 		history, err = withStaleRead(history)
 		fail(err)
 	}
-	answered := 0
+	completed := 0
 	for _, o := range history {
 		if !o.Unknown {
-			answered++
+			completed++
 		}
 	}
 	result := check(history)
-	fmt.Printf("%d answered, %d not: %s\n", answered, len(history)-answered, result)
+	fmt.Printf("%d completed, %d not: %s\n", completed, len(history)-completed, result)
 	switch result {
 	case porcupine.Ok:
 	case porcupine.Illegal:

@@ -1,4 +1,4 @@
-"""Asks a sidecar for everything but its endless answers, by the client that openapi-python-client makes of the document.
+"""Asks a sidecar for everything but its endless responses, by the client that openapi-python-client makes of the document.
 
 usage: client.py NODE_A NODE_B, the node sides of a and b
 """
@@ -27,16 +27,16 @@ from node_side.types import File
 
 HEARTBEAT = bytes.fromhex("0808100b180a2007")  # from a to b in term 7
 SNAPSHOT = bytes.fromhex("0807100b180a20074a06120410091801")  # of index 9 and term 1
-DATABASE = bytes(range(256)) * 1000
+SNAPSHOT_DATA = bytes(range(256)) * 1000
 
 
 def framed(message):
     return struct.pack(">Q", len(message)) + message
 
 
-def check(answer, expected):
-    assert answer.status_code == expected, (answer.status_code, answer.content)
-    return answer.parsed
+def check(response, expected):
+    assert response.status_code == expected, (response.status_code, response.content)
+    return response.parsed
 
 
 a, b = (Client(base_url=url, raise_on_unexpected_status=True) for url in sys.argv[1:3])
@@ -60,13 +60,13 @@ assert [peer.id for peer in check(list_peers.sync_detailed(client=a), 200).peers
 check(remove_peer.sync_detailed("c", client=a), 204)
 assert "c" in check(get_peer.sync_detailed("c", client=a), 404).error
 
-posted = File(payload=io.BytesIO(framed(SNAPSHOT) + DATABASE))
+posted = File(payload=io.BytesIO(framed(SNAPSHOT) + SNAPSHOT_DATA))
 assert check(send_snapshot.sync_detailed(client=a, body=posted), 202).id == "b-1-9"
 deadline = time.monotonic() + 20
 while (received := get_snapshot_data.sync_detailed("1", "9", client=b)).status_code == 404:
-    assert time.monotonic() < deadline, "the database did not come"
+    assert time.monotonic() < deadline, "the snapshot data did not come"
     time.sleep(0.05)
-assert check(received, 200).payload.read() == DATABASE
+assert check(received, 200).payload.read() == SNAPSHOT_DATA
 part = get_snapshot_data.sync_detailed("1", "9", client=b, range_="bytes=1-3")
-assert check(part, 206).payload.read() == DATABASE[1:4]
+assert check(part, 206).payload.read() == SNAPSHOT_DATA[1:4]
 check(delete_snapshot_data.sync_detailed("1", "9", client=b), 204)

@@ -9,7 +9,7 @@ import type { paths } from "./node-side.js";
 
 const heartbeat = Buffer.from("0808100b180a2007", "hex"); // from a to b in term 7
 const snapshot = Buffer.from("0807100b180a20074a06120410091801", "hex"); // of index 9 and term 1
-const database = new Uint8Array(256_000).map((_, index) => index);
+const snapshotData = new Uint8Array(256_000).map((_, index) => index);
 
 function framed(message: Buffer): Uint8Array<ArrayBuffer> {
     const length = Buffer.alloc(8);
@@ -42,21 +42,21 @@ assert.deepEqual((await a.GET("/v1/peers")).data?.peers.map((peer) => peer.id), 
 assert.equal((await a.DELETE("/v1/peers/{id}", c)).response.status, 204);
 assert.match((await a.GET("/v1/peers/{id}", c)).error?.error ?? "", /\bc\b/);
 
-const posted = new Blob([framed(snapshot), database]);
+const posted = new Blob([framed(snapshot), snapshotData]);
 assert.equal((await a.POST("/v1/snapshots", { body: posted, ...binary })).data?.id, "b-1-9");
 const ninth = { params: { path: { term: "1", index: "9" } }, parseAs: "arrayBuffer" as const };
 const deadline = Date.now() + 20_000;
 let received = await b.GET("/v1/snapshots/{term}-{index}", ninth);
 while (received.response.status === 404) {
-    assert(Date.now() < deadline, "the database did not come");
+    assert(Date.now() < deadline, "the snapshot data did not come");
     await setTimeout(50);
     received = await b.GET("/v1/snapshots/{term}-{index}", ninth);
 }
-assert.deepEqual(new Uint8Array(received.data ?? []), database);
+assert.deepEqual(new Uint8Array(received.data ?? []), snapshotData);
 const part = await b.GET("/v1/snapshots/{term}-{index}", {
     ...ninth,
     params: { ...ninth.params, header: { Range: "bytes=1-3" } },
 });
 assert.equal(part.response.status, 206);
-assert.deepEqual(new Uint8Array(part.data ?? []), database.slice(1, 4));
+assert.deepEqual(new Uint8Array(part.data ?? []), snapshotData.slice(1, 4));
 assert.equal((await b.DELETE("/v1/snapshots/{term}-{index}", ninth)).response.status, 204);

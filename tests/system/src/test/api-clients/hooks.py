@@ -1,4 +1,4 @@
-"""What schemathesis cannot know of the node side from its document: how frames look, and that three answers never end."""
+"""What schemathesis cannot know of the node side from its document: how frames look, and that three responses never end."""
 
 import base64
 import io
@@ -26,7 +26,7 @@ def varint(value):
 
 
 def frame(term, index):
-    """A MsgSnap from a to b in a frame: what a body of messages may be, and also one of a snapshot, with an empty database."""
+    """A MsgSnap from a to b in a frame: what a body of messages may be, and also one of a snapshot, with empty snapshot data."""
     metadata = b"\x10" + varint(index) + b"\x18" + varint(term)
     snapshot = b"\x12" + varint(len(metadata)) + metadata
     message = b"\x08\x07\x10\x0b\x18\x0a\x20" + varint(term) + b"\x4a" + varint(len(snapshot)) + snapshot
@@ -60,7 +60,7 @@ def on_loopback(value):
 
 
 def cut(response, **_):
-    """Keeps what comes within SHOWN_SECONDS as the whole answer."""
+    """Keeps what comes within SHOWN_SECONDS as the whole response."""
     if response.status_code == 200:
         timer = threading.Timer(SHOWN_SECONDS, response.raw.shutdown)
         timer.start()

@@ -12,7 +12,7 @@ public enum DropReason {
     STREAM_LOST("stream_lost"),
     /** There was no connection to the peer for its post, or for the stream of its group, so nothing of it was written. */
     UNREACHABLE("unreachable"),
-    /** The peer answered a {@code POST} with something other than success. */
+    /** The peer responded to a {@code POST} with something other than success. */
     REFUSED("refused"),
     /** It was larger than the limit of its lane. */
     TOO_LARGE("too_large"),

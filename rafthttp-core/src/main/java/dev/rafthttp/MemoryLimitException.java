@@ -10,7 +10,7 @@ public final class MemoryLimitException extends RaftTransportException {
         super(message);
     }
 
-    /** The heap itself had no room. */
+    /** The heap itself was exhausted. */
     public MemoryLimitException(String message, OutOfMemoryError cause) {
         super(message, cause);
     }

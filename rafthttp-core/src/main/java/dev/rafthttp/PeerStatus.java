@@ -159,7 +159,7 @@ public record PeerStatus(
     /**
      * The result of a probe.
      *
-     * @param healthy whether the peer answered
+     * @param healthy whether the peer responded
      * @param roundTripNanos how long the response took, in nanoseconds; 0 if there was none
      * @param clockDifferenceNanos how far the peer's clock is ahead of ours, within the round trip; 0 if unknown
      */

@@ -2,7 +2,7 @@ package dev.rafthttp;
 
 import org.jspecify.annotations.Nullable;
 
-/** The peer cannot be reached now: it refuses connections, answers with an error, or is silent. */
+/** The peer cannot be reached now: it refuses connections, responds with an error, or is silent. */
 public final class PeerUnreachableException extends RaftTransportException {
 
     public PeerUnreachableException(String message) {

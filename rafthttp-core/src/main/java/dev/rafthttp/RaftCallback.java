@@ -31,7 +31,7 @@ public interface RaftCallback {
      *
      * <p>If Raft has taken the message, return {@link #TAKEN}. If Raft applies backpressure, return a stage, and complete it
      * when Raft has taken the message. Until then only the stream that brought the message is not read, which holds the
-     * sender back, or the {@code POST} that brought it is not answered. No thread waits, and the sender still sees that
+     * sender back, or the {@code POST} that brought it gets no response. No thread waits, and the sender still sees that
      * this member is alive. MsgProp has a queue of its own per peer, so a proposal that waits for a leader does not
      * delay other messages. Any thread may complete the stage. It is used only to wake another thread.
      *
@@ -49,9 +49,9 @@ public interface RaftCallback {
      * @return {@link #TAKEN}, or a stage that is completed when Raft has taken the message. A stage that is completed
      *     exceptionally has the same effect as an exception that is thrown
      * @throws java.util.concurrent.RejectedExecutionException if Raft is closing. For a stream this is logged, and the
-     *     stream continues. A {@code POST} is answered with 503
+     *     stream continues. A {@code POST} gets status 503
      * @throws Exception if Raft cannot take the message. For a stream this is logged, and the stream continues. A
-     *     {@code POST} is answered with 500
+     *     {@code POST} gets status 500
      */
     CompletionStage<Void> process(Message message) throws Exception;
 

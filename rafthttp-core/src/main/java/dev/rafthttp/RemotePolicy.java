@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * Decides whether an unknown member that names its own URLs in {@code X-PeerURLs} becomes a remote, so that this member
- * can answer it. etcd always allows that. Here the user decides, because the URLs come from the network.
+ * can respond to it. etcd always allows that. Here the user decides, because the URLs come from the network.
  */
 @FunctionalInterface
 public interface RemotePolicy {

@@ -25,7 +25,7 @@ class BlockingRaftTest {
 
     private final RecordingCallback reports = new RecordingCallback();
     private final Queue<MessageType> taken = new ConcurrentLinkedQueue<>();
-    private final CountDownLatch gate = new CountDownLatch(1);
+    private final CountDownLatch unblocked = new CountDownLatch(1);
     private final BlockingRaft raft = new BlockingRaft(this::take, reports, "raft", 2);
 
     private void take(Message message, MemberId sender) throws Exception {
@@ -35,7 +35,7 @@ class BlockingRaftTest {
             throw new IOException("disk full");
         }
         if (message.getType() != MessageType.MsgHeartbeat) {
-            gate.await();
+            unblocked.await();
         }
         taken.add(message.getType());
     }
@@ -55,7 +55,7 @@ class BlockingRaftTest {
         process(MessageType.MsgHeartbeat).join();
         assertThat(blocked).isNotDone();
 
-        gate.countDown();
+        unblocked.countDown();
         blocked.join();
 
         assertThat(taken).containsExactly(MessageType.MsgHeartbeat, MessageType.MsgApp);
@@ -71,7 +71,7 @@ class BlockingRaftTest {
         process(MessageType.MsgHeartbeat).join();
 
         assertThat(proposals).noneMatch(CompletableFuture::isDone);
-        gate.countDown();
+        unblocked.countDown();
         proposals.forEach(CompletableFuture::join);
         assertThat(taken).hasSize(21);
     }

@@ -145,6 +145,6 @@ public interface PeerListener {
     /** The transfer of a snapshot was interrupted, and goes on. */
     default void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {}
 
-    /** A link heartbeat or probe was answered after this many nanoseconds. */
+    /** A link heartbeat or probe got a response after this many nanoseconds. */
     default void roundTrip(Lane lane, long nanos) {}
 }

@@ -21,7 +21,8 @@ public interface TransportListener {
 
     /**
      * An {@link Error} of the JVM, such as a lack of memory, ended an exchange: a stream or a post in either direction, or
-     * another request of a peer or an unauthenticated client. It has been answered, or its connection closed, and the error logged.
+     * another request of a peer or an unauthenticated client. It has received a response, or its connection has been
+     * closed, and the error logged.
      */
     default void exchangeFailed() {}
 

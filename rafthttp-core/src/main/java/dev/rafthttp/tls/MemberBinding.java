@@ -102,7 +102,7 @@ public final class MemberBinding {
     }
 
     /**
-     * Why a certificate must not answer for a member that was dialled, in words; empty if it may. A URI that names the
+     * Why a certificate must not respond for a member that was dialled, in words; empty if it may. A URI that names the
      * member replaces the host, because SPIFFE certificates name no hosts.
      *
      * @param url the dialled URL. TLS has already compared the certificate with its host, unless {@link

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileSnapshotStoreTest {
-    private static final byte[] DATABASE = bytes(1, 200_001);
+    private static final byte[] SNAPSHOT_DATA = bytes(1, 200_001);
 
     @TempDir
     private Path folder;
@@ -62,13 +62,13 @@ class FileSnapshotStoreTest {
     void shouldGiveBackWhatWasSaved() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder);
 
-        assertThat(store.save(6, 100_001, stream(DATABASE))).isEqualTo(DATABASE.length);
+        assertThat(store.save(6, 100_001, stream(SNAPSHOT_DATA))).isEqualTo(SNAPSHOT_DATA.length);
 
         try (InputStream in = store.open(6, 100_001)) {
-            assertThat(in.readAllBytes()).isEqualTo(DATABASE);
+            assertThat(in.readAllBytes()).isEqualTo(SNAPSHOT_DATA);
         }
         assertThat(names()).containsExactly("0000000000000006-00000000000186a1.snap.db");
-        assertThat(store.path(6, 100_001)).hasBinaryContent(DATABASE);
+        assertThat(store.path(6, 100_001)).hasBinaryContent(SNAPSHOT_DATA);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(store.path(6, 100_001))))
                 .isEqualTo("rw-------");
     }
@@ -77,7 +77,7 @@ class FileSnapshotStoreTest {
     void shouldNameTheFileByNumbersOnlyWhenTheyAreAtTheirLimits() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder);
 
-        store.save(-1, Long.MIN_VALUE, stream(DATABASE));
+        store.save(-1, Long.MIN_VALUE, stream(SNAPSHOT_DATA));
         store.save(0, 0, stream(new byte[0]));
 
         assertThat(names())
@@ -86,10 +86,10 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldLeaveNothingWhenTheDatabaseBreaksOff() throws IOException {
+    void shouldLeaveNothingWhenTheSnapshotDataBreaksOff() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder);
 
-        assertThatThrownBy(() -> store.save(1, 2, broken(DATABASE)))
+        assertThatThrownBy(() -> store.save(1, 2, broken(SNAPSHOT_DATA)))
                 .isInstanceOf(EOFException.class)
                 .hasMessage("the connection was lost");
 
@@ -100,56 +100,56 @@ class FileSnapshotStoreTest {
     @Test
     void shouldKeepTheEarlierWhenALaterOfTheSameIndexBreaksOff() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder);
-        store.save(1, 2, stream(DATABASE));
+        store.save(1, 2, stream(SNAPSHOT_DATA));
 
         assertThatThrownBy(() -> store.save(1, 2, broken(new byte[5]))).isInstanceOf(EOFException.class);
 
-        assertThat(store.path(1, 2)).hasBinaryContent(DATABASE);
+        assertThat(store.path(1, 2)).hasBinaryContent(SNAPSHOT_DATA);
         assertThat(names()).hasSize(1);
     }
 
     @Test
-    void shouldLetAReaderFinishWhenTheDatabaseIsReplaced() throws IOException {
+    void shouldLetAReaderFinishWhenTheSnapshotDataIsReplaced() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder);
-        store.save(1, 2, stream(DATABASE));
+        store.save(1, 2, stream(SNAPSHOT_DATA));
         try (InputStream reader = store.open(1, 2)) {
             byte[] begin = reader.readNBytes(1000);
 
             store.save(1, 2, stream(new byte[3]));
 
             assertThat(store.path(1, 2)).hasBinaryContent(new byte[3]);
-            assertThat(begin).isEqualTo(Arrays.copyOf(DATABASE, 1000));
-            assertThat(reader.readAllBytes()).hasSize(DATABASE.length - 1000);
+            assertThat(begin).isEqualTo(Arrays.copyOf(SNAPSHOT_DATA, 1000));
+            assertThat(reader.readAllBytes()).hasSize(SNAPSHOT_DATA.length - 1000);
         }
     }
 
     @Test
     void shouldRemoveOnlyLeftoversWhenOpened() throws IOException {
-        new FileSnapshotStore(folder).save(1, 2, stream(DATABASE));
+        new FileSnapshotStore(folder).save(1, 2, stream(SNAPSHOT_DATA));
         Files.write(folder.resolve("receiving-123.tmp"), new byte[10]);
         Files.write(folder.resolve("member.wal"), new byte[10]);
 
         FileSnapshotStore store = new FileSnapshotStore(folder);
 
         assertThat(names()).containsExactly("0000000000000001-0000000000000002.snap.db", "member.wal");
-        assertThat(store.path(1, 2)).hasBinaryContent(DATABASE);
+        assertThat(store.path(1, 2)).hasBinaryContent(SNAPSHOT_DATA);
     }
 
     @Test
     void shouldKeepOneOfThemWholeWhenTheSameSnapshotComesSeveralTimesAtOnce() throws Exception {
         FileSnapshotStore store = new FileSnapshotStore(folder);
         int senders = 8;
-        List<byte[]> databases = new ArrayList<>();
+        List<byte[]> versions = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(senders);
         try {
             CyclicBarrier together = new CyclicBarrier(senders);
             List<Future<Long>> saves = new ArrayList<>();
             for (int i = 0; i < senders; i++) {
-                byte[] database = bytes(i, 300_000 + i);
-                databases.add(database);
+                byte[] snapshotData = bytes(i, 300_000 + i);
+                versions.add(snapshotData);
                 saves.add(threads.submit(() -> {
                     together.await();
-                    return store.save(1, 2, stream(database));
+                    return store.save(1, 2, stream(snapshotData));
                 }));
             }
             for (int i = 0; i < senders; i++) {
@@ -159,14 +159,14 @@ class FileSnapshotStoreTest {
             threads.shutdownNow();
         }
         assertThat(names()).hasSize(1);
-        assertThat(databases).contains(Files.readAllBytes(store.path(1, 2)));
+        assertThat(versions).contains(Files.readAllBytes(store.path(1, 2)));
     }
 
     @Test
     void shouldMakeTheFolderWhenThereIsNone() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder.resolve("a").resolve("b"));
 
-        assertThat(store.save(1, 2, stream(DATABASE))).isEqualTo(DATABASE.length);
+        assertThat(store.save(1, 2, stream(SNAPSHOT_DATA))).isEqualTo(SNAPSHOT_DATA.length);
     }
 
     @Test
@@ -183,14 +183,14 @@ class FileSnapshotStoreTest {
         FileSnapshotStore store = new FileSnapshotStore(folder.resolve("gone"));
         Files.delete(folder.resolve("gone"));
 
-        assertThatThrownBy(() -> store.save(1, 2, stream(DATABASE))).isInstanceOf(NoSuchFileException.class);
+        assertThatThrownBy(() -> store.save(1, 2, stream(SNAPSHOT_DATA))).isInstanceOf(NoSuchFileException.class);
     }
 
     @Test
     void shouldRemoveOneWhenItIsDeleted() throws IOException {
         FileSnapshotStore store = new FileSnapshotStore(folder);
-        store.save(1, 2, stream(DATABASE));
-        store.save(1, 3, stream(DATABASE));
+        store.save(1, 2, stream(SNAPSHOT_DATA));
+        store.save(1, 3, stream(SNAPSHOT_DATA));
 
         assertThat(store.delete(1, 2)).isTrue();
         assertThat(store.delete(1, 2)).isFalse();
@@ -199,16 +199,16 @@ class FileSnapshotStoreTest {
     }
 
     @Test
-    void shouldRefuseADatabaseWhenTheFolderHasItsQuota() throws Exception {
-        FileSnapshotStore store = new FileSnapshotStore(folder, DATABASE.length);
-        store.save(1, 2, stream(DATABASE));
+    void shouldRefuseSnapshotDataWhenTheFolderHasItsQuota() throws Exception {
+        FileSnapshotStore store = new FileSnapshotStore(folder, SNAPSHOT_DATA.length);
+        store.save(1, 2, stream(SNAPSHOT_DATA));
 
-        assertThatThrownBy(() -> store.save(1, 3, stream(DATABASE)))
+        assertThatThrownBy(() -> store.save(1, 3, stream(SNAPSHOT_DATA)))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("has " + DATABASE.length + " of at most " + DATABASE.length + " bytes");
+                .hasMessageContaining("has " + SNAPSHOT_DATA.length + " of at most " + SNAPSHOT_DATA.length + " bytes");
 
         store.delete(1, 2);
-        store.save(1, 3, stream(DATABASE));
+        store.save(1, 3, stream(SNAPSHOT_DATA));
     }
 
     @Test

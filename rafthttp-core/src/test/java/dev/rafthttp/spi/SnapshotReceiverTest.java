@@ -35,8 +35,8 @@ class SnapshotReceiverTest {
     private SnapshotStore store(@Nullable IOException failure) {
         return new SnapshotStore() {
             @Override
-            public long save(long term, long index, InputStream database) throws IOException {
-                steps.add("save " + term + " " + index + " " + database.readAllBytes().length);
+            public long save(long term, long index, InputStream snapshotData) throws IOException {
+                steps.add("save " + term + " " + index + " " + snapshotData.readAllBytes().length);
                 if (failure != null) {
                     throw failure;
                 }
@@ -60,23 +60,23 @@ class SnapshotReceiverTest {
         };
     }
 
-    private static InputStream database() {
+    private static InputStream snapshotData() {
         return new ByteArrayInputStream(new byte[7]);
     }
 
     @Test
-    void shouldGiveTheMessageToRaftWhenTheDatabaseIsStored() throws Exception {
-        SnapshotReceiver.storing(store(null), raft).receive(SNAPSHOT, database());
+    void shouldGiveTheMessageToRaftWhenTheSnapshotDataIsStored() throws Exception {
+        SnapshotReceiver.storing(store(null), raft).receive(SNAPSHOT, snapshotData());
 
         assertThat(steps).containsExactly("save 6 42 7", "process");
         assertThat(raft.processed()).containsExactly(SNAPSHOT);
     }
 
     @Test
-    void shouldKeepTheMessageFromRaftWhenTheDatabaseIsNotStored() {
+    void shouldKeepTheMessageFromRaftWhenTheSnapshotDataIsNotStored() {
         IOException full = new IOException("disk full");
 
-        assertThatThrownBy(() -> SnapshotReceiver.storing(store(full), raft).receive(SNAPSHOT, database()))
+        assertThatThrownBy(() -> SnapshotReceiver.storing(store(full), raft).receive(SNAPSHOT, snapshotData()))
                 .isInstanceOf(SnapshotStoreException.class)
                 .hasMessage("disk full")
                 .hasCause(full);
@@ -90,7 +90,7 @@ class SnapshotReceiverTest {
             throw new IllegalStateException("stopped");
         });
 
-        assertThatThrownBy(() -> SnapshotReceiver.storing(store(null), raft).receive(SNAPSHOT, database()))
+        assertThatThrownBy(() -> SnapshotReceiver.storing(store(null), raft).receive(SNAPSHOT, snapshotData()))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("stopped");
     }
@@ -100,49 +100,49 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void shouldKeepTheDatabaseOfTheLeaderWhenAnotherMemberSendsOneOfTheSameName() throws Exception {
+    void shouldKeepTheSnapshotDataOfTheLeaderWhenAnotherMemberSendsOneOfTheSameName() throws Exception {
         SnapshotReceiver receiver = SnapshotReceiver.storing(store(null), raft);
-        receiver.receive(snapshot(0xa, 7), database());
+        receiver.receive(snapshot(0xa, 7), snapshotData());
 
-        assertThatThrownBy(() -> receiver.receive(snapshot(0xb, 7), database()))
+        assertThatThrownBy(() -> receiver.receive(snapshot(0xb, 7), snapshotData()))
                 .isInstanceOf(SnapshotStoreException.class)
                 .hasMessage("member a has sent the snapshot of term 6 and index 42 already");
 
         assertThat(steps).containsExactly("save 6 42 7", "process");
-        receiver.receive(snapshot(0xa, 7), database());
+        receiver.receive(snapshot(0xa, 7), snapshotData());
         assertThat(steps).hasSize(4);
     }
 
     @Test
-    void shouldReplaceTheDatabaseWhenTheLeaderOfALaterTermSendsOneOfTheSameName() throws Exception {
+    void shouldReplaceTheSnapshotDataWhenTheLeaderOfALaterTermSendsOneOfTheSameName() throws Exception {
         SnapshotReceiver receiver = SnapshotReceiver.storing(store(null), raft);
-        receiver.receive(snapshot(0xa, 7), database());
+        receiver.receive(snapshot(0xa, 7), snapshotData());
 
-        receiver.receive(snapshot(0xb, 8), database());
+        receiver.receive(snapshot(0xb, 8), snapshotData());
 
         assertThat(steps).containsExactly("save 6 42 7", "process", "save 6 42 7", "process");
-        assertThatThrownBy(() -> receiver.receive(snapshot(0xa, 7), database()))
+        assertThatThrownBy(() -> receiver.receive(snapshot(0xa, 7), snapshotData()))
                 .isInstanceOf(SnapshotStoreException.class);
     }
 
     @Test
-    void shouldTakeTheDatabaseOfAnotherMemberWhenRaftDidNotTakeTheFirst() throws Exception {
+    void shouldTakeTheSnapshotDataOfAnotherMemberWhenRaftDidNotTakeTheFirst() throws Exception {
         SnapshotReceiver receiver = SnapshotReceiver.storing(store(null), raft);
         raft.onProcess(message -> {
             throw new IllegalStateException("stopped");
         });
-        assertThatThrownBy(() -> receiver.receive(snapshot(0xa, 7), database()))
+        assertThatThrownBy(() -> receiver.receive(snapshot(0xa, 7), snapshotData()))
                 .isInstanceOf(IllegalStateException.class);
         raft.onProcess(message -> {});
 
-        receiver.receive(snapshot(0xb, 7), database());
+        receiver.receive(snapshot(0xb, 7), snapshotData());
 
         assertThat(raft.processed()).containsExactly(snapshot(0xb, 7));
     }
 
     @Test
     void shouldSayThatNothingIsStoredWhenThereIsNoStore() {
-        assertThatThrownBy(() -> SnapshotReceiver.NONE.receive(SNAPSHOT, database()))
+        assertThatThrownBy(() -> SnapshotReceiver.NONE.receive(SNAPSHOT, snapshotData()))
                 .isInstanceOf(SnapshotStoreException.class)
                 .hasMessage("snapshots are not stored here");
     }

@@ -22,7 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The lines about metrics on the page about embedding are in this class, and do what the page says. */
+/** The lines about metrics in the document about embedding are in this class, and do what the document says. */
 class EmbeddedMetricsTest {
     private static final Path PAGE = Checkout.resolve("docs/guides/library.md");
     private static final Path THIS =

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Peers that stop answering without closing their connections. */
+/** Peers that stop responding without closing their connections. */
 class DeadPeerIT {
     private static final MemberId PEER = new MemberId(2);
     private static final int FLOOD = 100_000;

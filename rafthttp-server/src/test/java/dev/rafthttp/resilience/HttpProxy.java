@@ -30,11 +30,11 @@ final class HttpProxy implements AutoCloseable {
 
     volatile URI target;
     volatile int maxBodyBytes = 1_000_000;
-    volatile Filter filter = (head, body) -> {};
+    volatile Filter filter = (headers, body) -> {};
 
     /** Sees each request that has a length. It may block, change the body, or throw to close the connection. */
     interface Filter {
-        void pass(String head, byte[] body) throws IOException;
+        void pass(String headers, byte[] body) throws IOException;
     }
 
     /** How many streams of messages have passed to their proper end. */
@@ -43,7 +43,7 @@ final class HttpProxy implements AutoCloseable {
     volatile Chunked chunked;
 
     /** Whether probes get a response that names no cluster, as through a relay from etcd. */
-    volatile boolean answersProbes;
+    volatile boolean respondsToProbes;
 
     /** A chunked request is cut when a chunk comes at this age. */
     volatile Duration maxAge = Duration.ofDays(1);
@@ -103,23 +103,23 @@ final class HttpProxy implements AutoCloseable {
     }
 
     private void passRequest(InputStream in, OutputStream server, OutputStream client) throws IOException {
-        String head = readThrough(in, "\r\n\r\n").replaceFirst("\r\n", "\r\nX-Forwarded-For: 127.0.0.1\r\n");
-        if (!head.contains("Transfer-Encoding: chunked")) {
-            Matcher length = LENGTH.matcher(head);
+        String headers = readThrough(in, "\r\n\r\n").replaceFirst("\r\n", "\r\nX-Forwarded-For: 127.0.0.1\r\n");
+        if (!headers.contains("Transfer-Encoding: chunked")) {
+            Matcher length = LENGTH.matcher(headers);
             byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
             if (body.length > maxBodyBytes) {
                 write(client, "HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\n\r\n");
-            } else if (answersProbes && head.startsWith("GET /raft/probing ")) {
+            } else if (respondsToProbes && headers.startsWith("GET /raft/probing ")) {
                 write(client, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
             } else {
-                filter.pass(head, body);
-                write(server, head);
+                filter.pass(headers, body);
+                write(server, headers);
                 server.write(body);
             }
         } else if (chunked == Chunked.PASSED) {
-            write(server, head);
+            write(server, headers);
             passChunks(in, server);
-            endedStreams.addAndGet(head.contains("/echo ") ? 0 : 1);
+            endedStreams.addAndGet(headers.contains("/echo ") ? 0 : 1);
         } else {
             write(
                     client,

@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** A snapshot takes the same memory whatever the size of its database. */
+/** A snapshot takes the same memory whatever the size of its data. */
 class LargeSnapshotIT {
-    private static final long DATABASE_BYTES = 1L << 30;
+    private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
 
     @Test
     void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat() throws Exception {
@@ -33,14 +33,14 @@ class LargeSnapshotIT {
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
     }
 
-    /** Both members in a JVM whose heap holds an eighth of the database. */
+    /** Both members in a JVM whose heap holds an eighth of the snapshot data. */
     static final class SmallHeap {
         public static void main(String[] args) throws Exception {
             long[] received = new long[2];
-            SnapshotReceiver receiver = (snapshot, database) -> {
+            SnapshotReceiver receiver = (snapshot, snapshotData) -> {
                 CRC32C checksum = new CRC32C();
                 byte[] buffer = new byte[64 << 10];
-                for (int read = database.read(buffer); read >= 0; read = database.read(buffer)) {
+                for (int read = snapshotData.read(buffer); read >= 0; read = snapshotData.read(buffer)) {
                     checksum.update(buffer, 0, read);
                     received[0] += read;
                 }
@@ -51,13 +51,13 @@ class LargeSnapshotIT {
                     ListeningTransport to = member(2, receiver)) {
                 from.addPeer(new MemberId(2), to.urls());
                 to.addPeer(new MemberId(1), from.urls());
-                GeneratedData database = new GeneratedData(1, DATABASE_BYTES);
-                from.sendSnapshot(snapshot(), database, DATABASE_BYTES)
+                GeneratedData snapshotData = new GeneratedData(1, SNAPSHOT_DATA_BYTES);
+                from.sendSnapshot(snapshot(), snapshotData, SNAPSHOT_DATA_BYTES)
                         .toCompletableFuture()
                         .get(10, TimeUnit.MINUTES);
                 System.out.printf(
                         "sent %d bytes of checksum %x, received %d of %x%n",
-                        database.position(), database.checksum(), received[0], received[1]);
+                        snapshotData.position(), snapshotData.checksum(), received[0], received[1]);
             }
         }
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A member with a certificate of the right CA tries to speak, or to answer, for another member. */
+/** A member with a certificate of the right CA tries to speak, or to respond, for another member. */
 class MemberIdentityTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String REFUSED = "HTTP/1.1 412 Precondition Failed";
@@ -75,7 +75,7 @@ class MemberIdentityTest {
     }
 
     /** The status line of the response to one request, and the body. */
-    private static String ask(TestMember member, PeerTls as, String head, byte[] body) throws IOException {
+    private static String ask(TestMember member, PeerTls as, String headers, byte[] body) throws IOException {
         try (SSLSocket socket = (SSLSocket) TlsMaterial.load(as)
                 .newContext()
                 .getSocketFactory()
@@ -85,7 +85,7 @@ class MemberIdentityTest {
                     "Host: any\r\n" + Protocol.CLUSTER_ID + ": cafe\r\n" + Protocol.SERVER_VERSION + ": 3.6.0\r\n"
                             + Protocol.RAFT_TO + ": 1\r\nConnection: close\r\n"
                             + (body.length == 0 ? "" : "Content-Length: " + body.length + "\r\n");
-            socket.getOutputStream().write((head + common + "\r\n").getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream().write((headers + common + "\r\n").getBytes(StandardCharsets.US_ASCII));
             socket.getOutputStream().write(body);
             BufferedReader in =
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
@@ -134,7 +134,7 @@ class MemberIdentityTest {
         assertThat(responses)
                 .allSatisfy(response -> assertThat(response)
                         .isEqualTo(REFUSED + "\ncertificate of another member (it is not that of member 2)"));
-        // Without a name in the head, the certificate could be checked only after the body has taken memory.
+        // Without a name in the headers, the certificate could be checked only after the body has taken memory.
         assertThat(List.of(
                         ask(one, three, "POST " + Protocol.PIPELINE_PATH + " HTTP/1.1\r\n", heartbeat),
                         ask(one, three, "POST " + Protocol.SNAPSHOT_PATH + " HTTP/1.1\r\n", posted)))
@@ -191,7 +191,7 @@ class MemberIdentityTest {
         two.transport().addPeer(one.id(), List.of(one.url()), dialect);
         await().atMost(LIMIT).until(() -> areAttached(one, two) && areAttached(two, one));
 
-        // At the URL that member 1 has for member 4, member 3 answers.
+        // At the URL that member 1 has for member 4, member 3 responds.
         one.transport().addPeer(new MemberId(4), List.of(three.url()), dialect);
 
         await().atMost(LIMIT)

@@ -127,10 +127,10 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldCarryADatabaseWhenASnapshotIsSent() throws Exception {
+    void shouldCarrySnapshotDataWhenASnapshotIsSent() throws Exception {
         CRC32C checksum = new CRC32C();
         AtomicLong bytes = new AtomicLong();
-        GeneratedData database = new GeneratedData(1, 10 << 20);
+        GeneratedData snapshotData = new GeneratedData(1, 10 << 20);
         try (ListeningTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
                 ListeningTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
                     for (byte[] part = content.readNBytes(1 << 16);
@@ -144,12 +144,12 @@ class PeerTlsTest {
             to.addPeer(new MemberId(1), from.urls());
             from.addPeer(new MemberId(2), to.urls());
 
-            from.sendSnapshot(TestMember.message(MessageType.MsgSnap, 1, 2, 7), database, 10 << 20)
+            from.sendSnapshot(TestMember.message(MessageType.MsgSnap, 1, 2, 7), snapshotData, 10 << 20)
                     .toCompletableFuture()
                     .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 
             assertThat(bytes).hasValue(10 << 20);
-            assertThat(checksum.getValue()).isEqualTo(database.checksum());
+            assertThat(checksum.getValue()).isEqualTo(snapshotData.checksum());
         }
     }
 
@@ -172,10 +172,10 @@ class PeerTlsTest {
         TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1"));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestCa other = new TestCa("other");
-        PeerTls stranger = other.mutual(folder, "unauthenticated client", "127.0.0.1");
+        PeerTls untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
         // It trusts the others, but its certificate is of no CA that they trust.
         TestMember three =
-                member(3, PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("one-ca.pem")));
+                member(3, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("one-ca.pem")));
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
@@ -227,7 +227,7 @@ class PeerTlsTest {
 
         awaitLine(handshakes, "it does not use TLS; it may have an http URL of this member instead of https");
         awaitLine(dials, "SSL");
-        awaitLine(dials, "answered 400");
+        awaitLine(dials, "responded with 400");
     }
 
     @Test
@@ -245,9 +245,9 @@ class PeerTlsTest {
                         MemberBinding.BY_HOST,
                         TlsProtocol.ANY,
                         PeerTls.DEFAULT_RENEWAL));
-        PeerTls stranger = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
+        PeerTls untrusted = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
         TestMember two =
-                member(2, PeerTls.mutual(stranger.certFile(), stranger.keyFile(), folder.resolve("one-ca.pem")));
+                member(2, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), folder.resolve("one-ca.pem")));
         one.transport().addPeer(two.id(), List.of(two.url()));
         two.transport().addPeer(one.id(), List.of(one.url()));
 

@@ -14,7 +14,7 @@ class ProxyTest extends ProxyFixture {
 
     @Test
     void shouldTryTheEchoWhenTheResponsesToProbesNameNoCluster() {
-        proxy.answersProbes = true;
+        proxy.respondsToProbes = true;
 
         connect(HttpProxy.Chunked.REFUSED);
 

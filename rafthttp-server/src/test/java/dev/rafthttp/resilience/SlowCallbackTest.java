@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Raft has no room for a MsgApp for longer than the stream timeout, while the other lane continues. */
+/** Raft has no capacity for a MsgApp for longer than the stream timeout, while the other lane continues. */
 class SlowCallbackTest {
     /** Long enough for the heartbeats of a machine that is busy with other tests. */
     private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(3);
@@ -32,7 +32,7 @@ class SlowCallbackTest {
         try (TestMember receiver = new TestMember(2, this::receive, config -> config.streamTimeout(STREAM_TIMEOUT));
                 TestMember sender =
                         new TestMember(1, (lane, message) -> {}, config -> config.streamTimeout(STREAM_TIMEOUT))) {
-            receiver.room.holdWhen(message -> message.getType() == MessageType.MsgApp);
+            receiver.backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
             receiver.addPeer(sender, sender.url());
             sender.addPeer(receiver, receiver.url());
             await().until(() ->
@@ -64,7 +64,7 @@ class SlowCallbackTest {
             assertThat(msgApps).as("Raft has not taken the first").hasValue(0);
             assertThat(heartbeats.get()).as("at one every 50 ms or more").isGreaterThan(5);
 
-            receiver.room.release();
+            receiver.backpressure.release();
             LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
             long refused = lane.dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);
             await().atMost(30, TimeUnit.SECONDS)

@@ -133,16 +133,16 @@ class SnapshotUploadIT {
         return leader.sendSnapshot(message(0), file);
     }
 
-    private static long offsetOf(String head) {
-        Matcher offset = OFFSET.matcher(head);
-        return offset.find() && head.contains("Content-Digest") ? Long.parseLong(offset.group(1)) : -1;
+    private static long offsetOf(String headers) {
+        Matcher offset = OFFSET.matcher(headers);
+        return offset.find() && headers.contains("Content-Digest") ? Long.parseLong(offset.group(1)) : -1;
     }
 
     /** Returns when the follower has stored the beginning, and the proxy holds the next part. */
     private CompletionStage<Void> sendBeginning() {
         AtomicBoolean isHeld = new AtomicBoolean();
-        proxy.filter = (head, body) -> {
-            if (offsetOf(head) >= HELD_FROM) {
+        proxy.filter = (headers, body) -> {
+            if (offsetOf(headers) >= HELD_FROM) {
                 isHeld.set(true);
                 released.join();
                 throw new IOException("reset");
@@ -155,9 +155,9 @@ class SnapshotUploadIT {
     }
 
     private void passAll(HttpProxy through) {
-        through.filter = (head, body) -> {
-            if (offsetOf(head) >= 0) {
-                offsets.add(offsetOf(head));
+        through.filter = (headers, body) -> {
+            if (offsetOf(headers) >= 0) {
+                offsets.add(offsetOf(headers));
             }
         };
     }
@@ -288,8 +288,8 @@ class SnapshotUploadIT {
     @Test
     void shouldNameCountAndSendAgainAPartWhenAProxyFlipsABit() throws IOException {
         AtomicBoolean isFirst = new AtomicBoolean(true);
-        proxy.filter = (head, body) -> {
-            if (offsetOf(head) == 0 && isFirst.getAndSet(false)) {
+        proxy.filter = (headers, body) -> {
+            if (offsetOf(headers) == 0 && isFirst.getAndSet(false)) {
                 body[0] ^= 1;
             }
         };
@@ -324,7 +324,7 @@ class SnapshotUploadIT {
         // Whether parts grow depends on the machine, so the proxy refuses the first ones.
         proxy.maxBodyBytes = 1_000;
         AtomicInteger largest = new AtomicInteger();
-        proxy.filter = (head, body) -> largest.accumulateAndGet(body.length, Math::max);
+        proxy.filter = (headers, body) -> largest.accumulateAndGet(body.length, Math::max);
         CompletionStage<Void> outcome = send();
         await().until(() -> retries.contains("OUTBOUND PART_TOO_LARGE"));
 

@@ -47,12 +47,12 @@ class SwappedAddressesTest {
         two.transport().addPeer(one.id(), List.of(one.url()), Dialect.PUSH);
         three.transport().addPeer(one.id(), List.of(one.url()), Dialect.PUSH);
 
-        // One after the other, so that the pipeline has room for each.
+        // One after the other, so that the pipeline has capacity for each.
         for (long i = 1; i <= MESSAGES; i++) {
             one.transport().send(TestMember.message(MessageType.MsgVote, 1, 2, i));
-            long answered = i;
+            long refused = i;
             await().until(() ->
-                    toTwo(Lane.PIPELINE, DropReason.REFUSED) + toTwo(Lane.MESSAGE, DropReason.STREAM_LOST) == answered);
+                    toTwo(Lane.PIPELINE, DropReason.REFUSED) + toTwo(Lane.MESSAGE, DropReason.STREAM_LOST) == refused);
         }
 
         assertThat(one.transport()

@@ -41,7 +41,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     private final ThreadLocal<Deque<Message>> read = ThreadLocal.withInitial(ArrayDeque::new);
 
     /** What it has held comes as if it were a post. */
-    final Backpressure room;
+    final Backpressure backpressure;
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();
     final Set<MemberId> removedIds = ConcurrentHashMap.newKeySet();
@@ -55,7 +55,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     TestMember(long id, BiConsumer<Lane, Message> inbox, UnaryOperator<TransportConfig.Builder> configured) {
         this.id = new MemberId(id);
         this.inbox = inbox;
-        this.room = new Backpressure(message -> inbox.accept(Lane.PIPELINE, message));
+        this.backpressure = new Backpressure(message -> inbox.accept(Lane.PIPELINE, message));
         TransportConfig config = configured
                 .apply(TransportConfig.builder(this.id, new ClusterId(0xcafe)))
                 .build();
@@ -106,9 +106,9 @@ final class TestMember implements RaftCallback, AutoCloseable {
 
     @Override
     public CompletionStage<Void> process(Message message) {
-        if (isPost.get() || room.hasNoneFor(message)) {
+        if (isPost.get() || backpressure.hasNoneFor(message)) {
             isPost.remove();
-            return room.take(message);
+            return backpressure.take(message);
         }
         read.get().add(message);
         return TAKEN;

@@ -91,7 +91,7 @@ class JettyRaftTransportTest {
         AppenderBase<ILoggingEvent> failing = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                // The server logs this last, when it answers already.
+                // The server logs this last, when it already handles requests.
                 if (event.getFormattedMessage().contains("listens at")) {
                     throw failure;
                 }

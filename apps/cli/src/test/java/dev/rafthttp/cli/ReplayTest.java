@@ -234,6 +234,6 @@ class ReplayTest {
 
         assertThat(replay.status.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
         assertThat(replay.err.toString(StandardCharsets.UTF_8))
-                .startsWith("rafthttp trace replay: --to " + PEER_B + ": it answered 404");
+                .startsWith("rafthttp trace replay: --to " + PEER_B + ": it responded with 404");
     }
 }

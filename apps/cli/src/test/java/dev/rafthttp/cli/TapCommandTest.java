@@ -206,7 +206,7 @@ class TapCommandTest {
                 "--log-level=error");
 
         assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
-        assertThat(tap.errors()).contains("it answered 401").contains("Authorization: Bearer");
+        assertThat(tap.errors()).contains("it responded with 401").contains("Authorization: Bearer");
     }
 
     @Test

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /** Writes the commands that give an {@link Unrouted} member its route. Immutable. */
 final class Fixes {
-    /** As in the pages. */
+    /** As in the documentation. */
     private static final int FIRST_FRONTEND_PORT = 11_380;
 
     private static final Comparator<ListedMember> BY_NAME = Comparator.comparing(

@@ -42,7 +42,7 @@ public record IdentityLookup(
 
     private static final Duration PAUSE = Duration.ofMillis(500);
 
-    /** Nobody has given the answer yet. */
+    /** Nobody has provided the result yet. */
     private static final class NotYetException extends Exception {
         private static final long serialVersionUID = 1;
 

@@ -166,7 +166,7 @@ final class Membership {
         return state.former;
     }
 
-    /** Whether a member's requests are answered with 410. */
+    /** Whether a member's requests get status 410. */
     boolean isRefused(MemberId id) {
         return confirmed.contains(id) || state.changes.removed().contains(id);
     }
@@ -292,8 +292,8 @@ final class Membership {
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {
                 throw new IllegalArgumentException(
-                        "URL \"" + url + "\": expected one where the relay does not stand in for" + " member "
-                                + other.id() + " (" + other.name() + ")");
+                        "URL \"" + url + "\": expected one where the relay has no proxy for member " + other.id() + " ("
+                                + other.name() + ")");
             }
         }
     }

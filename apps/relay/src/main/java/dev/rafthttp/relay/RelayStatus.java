@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/** Collects from all parts of a relay what {@code GET /v1/status} answers. Any thread. */
+/** Collects from all parts of a relay what {@code GET /v1/status} returns. Any thread. */
 final class RelayStatus {
     private final Topology topology;
     private final Membership membership;

@@ -101,7 +101,7 @@ final class FollowingRelay implements AutoCloseable {
         try (RawConnection api = RawConnection.to(api())) {
             return api.send(methodAndPath + " HTTP/1.0\nContent-Type: application/json\nContent-Length: "
                                     + body.length() + "\n\n" + body)
-                            .head()
+                            .headers()
                     + api.rest();
         }
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Messages that Raft forwards with the {@code from} of another member: c sends a what b first took. They go the way of
- * c's own, also where nothing stands for b.
+ * c's own, also where b has no member proxy.
  */
 class ForwardedMessagesTest {
     private static final List<MessageType> FORWARDED =

@@ -45,8 +45,8 @@ class ForwarderIT {
         origin.close();
     }
 
-    private static String lower(String head) {
-        return head.toLowerCase(Locale.ROOT);
+    private static String lower(String headers) {
+        return headers.toLowerCase(Locale.ROOT);
     }
 
     @Test
@@ -55,15 +55,15 @@ class ForwarderIT {
             client.send(
                     "GET /members?x=%2Fy&z HTTP/1.1\nHost: somewhere\nX-Etcd-Cluster-ID: cafe\nX-Twice: 1\nX-Twice: 2\n\n");
             try (RawConnection next = origin.accept()) {
-                String head = next.head();
-                assertThat(head).startsWith("GET /members?x=%2Fy&z HTTP/1.1\n");
-                assertThat(lower(head).lines().skip(1).filter(line -> !line.startsWith("via: 1.1 rafthttp-")))
-                        .hasSize((int) lower(head).lines().count() - 2)
+                String headers = next.headers();
+                assertThat(headers).startsWith("GET /members?x=%2Fy&z HTTP/1.1\n");
+                assertThat(lower(headers).lines().skip(1).filter(line -> !line.startsWith("via: 1.1 rafthttp-")))
+                        .hasSize((int) lower(headers).lines().count() - 2)
                         .containsExactlyInAnyOrder(
                                 "host: somewhere", "x-etcd-cluster-id: cafe", "x-twice: 1", "x-twice: 2", "");
                 next.send("HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nDate: then\nContent-Length: 2\n\n[]");
             }
-            String response = client.head();
+            String response = client.headers();
             assertThat(response).startsWith("HTTP/1.1 200 OK\n");
             assertThat(lower(response).lines().skip(1))
                     .containsExactlyInAnyOrder("x-etcd-cluster-id: cafe", "date: then", "content-length: 2", "");
@@ -77,9 +77,9 @@ class ForwarderIT {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 for (int i = 0; i < 3; i++) {
-                    assertThat(next.head()).startsWith("GET /version ");
+                    assertThat(next.headers()).startsWith("GET /version ");
                     next.send("HTTP/1.1 200 OK\nContent-Length: 1\n\n" + i);
-                    assertThat(client.head()).startsWith("HTTP/1.1 200");
+                    assertThat(client.headers()).startsWith("HTTP/1.1 200");
                     assertThat(client.text(1)).isEqualTo(Integer.toString(i));
                     client.send("GET /version HTTP/1.1\nHost: a\n\n");
                 }
@@ -88,18 +88,18 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldAnswerInOrderWhenRequestsArePipelined() {
+    void shouldRespondInOrderWhenRequestsArePipelined() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /one HTTP/1.1\nHost: a\n\nGET /two HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head()).startsWith("GET /one ");
+                assertThat(next.headers()).startsWith("GET /one ");
                 next.send("HTTP/1.1 200 OK\nContent-Length: 1\n\n1");
-                assertThat(next.head()).startsWith("GET /two ");
+                assertThat(next.headers()).startsWith("GET /two ");
                 next.send("HTTP/1.1 200 OK\nContent-Length: 1\n\n2");
             }
-            client.head();
+            client.headers();
             assertThat(client.text(1)).isEqualTo("1");
-            client.head();
+            client.headers();
             assertThat(client.text(1)).isEqualTo("2");
         }
     }
@@ -111,18 +111,18 @@ class ForwarderIT {
                 RawConnection unused = RawConnection.to(frontend)) {
             waiting.send("GET /slow HTTP/1.1\nHost: a\n\n");
             try (RawConnection slow = origin.accept()) {
-                assertThat(slow.head()).startsWith("GET /slow ");
+                assertThat(slow.headers()).startsWith("GET /slow ");
                 unused.send("GET /version HTTP/1.1\nHost: a\n\n");
                 try (RawConnection fast = origin.accept()) {
-                    fast.head();
+                    fast.headers();
                     fast.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-                    assertThat(unused.head()).startsWith("HTTP/1.1 204");
+                    assertThat(unused.headers()).startsWith("HTTP/1.1 204");
                 }
 
                 assertThat(unused.isHungUpOn()).isTrue();
 
                 slow.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-                assertThat(waiting.head()).startsWith("HTTP/1.1 204");
+                assertThat(waiting.headers()).startsWith("HTTP/1.1 204");
             }
         }
     }
@@ -132,14 +132,14 @@ class ForwarderIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\nConnection: keep-alive, X-Mine\nX-Mine: 1\nTE: trailers\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(lower(next.head()))
+                assertThat(lower(next.headers()))
                         .doesNotContain("x-mine")
                         .doesNotContain("\nte:")
                         .containsPattern("\nvia: 1.1 rafthttp-[0-9a-f-]{36}\n")
                         .doesNotContain("forwarded");
                 next.send("HTTP/1.1 204 No Content\nKeep-Alive: timeout=5\n\n");
             }
-            assertThat(lower(client.head())).startsWith("http/1.1 204").doesNotContain("keep-alive");
+            assertThat(lower(client.headers())).startsWith("http/1.1 204").doesNotContain("keep-alive");
         }
     }
 
@@ -148,7 +148,7 @@ class ForwarderIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n3\nabc\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(lower(next.head()))
+                assertThat(lower(next.headers()))
                         .contains("transfer-encoding: chunked")
                         .doesNotContain("content-length");
                 assertThat(next.text(6)).isEqualTo("3\nabc");
@@ -156,7 +156,7 @@ class ForwarderIT {
                 assertThat(new String(next.chunks(), StandardCharsets.US_ASCII)).isEqualTo("de");
 
                 next.send("HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n4\nwxyz\n");
-                assertThat(lower(client.head())).contains("transfer-encoding: chunked");
+                assertThat(lower(client.headers())).contains("transfer-encoding: chunked");
                 assertThat(client.text(7)).isEqualTo("4\nwxyz");
                 next.send("0\n\n");
                 assertThat(client.chunks()).isEmpty();
@@ -165,15 +165,15 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldAnswerWithoutABodyWhenItIsAHeadRequest() {
+    void shouldRespondWithoutABodyWhenItIsAHeadRequest() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("HEAD /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head()).startsWith("HEAD /version ");
+                assertThat(next.headers()).startsWith("HEAD /version ");
                 next.send("HTTP/1.1 200 OK\nContent-Length: 44\n\n");
-                assertThat(lower(client.head())).contains("content-length: 44");
+                assertThat(lower(client.headers())).contains("content-length: 44");
                 client.send("GET /again HTTP/1.1\nHost: a\n\n");
-                assertThat(next.head()).startsWith("GET /again ");
+                assertThat(next.headers()).startsWith("GET /again ");
             }
         }
     }
@@ -187,11 +187,11 @@ class ForwarderIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 Thread writer = new Thread(() -> next.send("HTTP/1.1 200 OK\nContent-Length: " + body.length + "\n\n")
                         .send(body));
                 writer.start();
-                client.head();
+                client.headers();
                 assertThat(client.bytes(body.length)).isEqualTo(body);
             }
         }
@@ -225,7 +225,7 @@ class ForwarderIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
             }
             assertThat(client.isHungUpOn()).isTrue();
         }
@@ -236,9 +236,9 @@ class ForwarderIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /members HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.send("HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n3\nabc\n");
-                client.head();
+                client.headers();
                 assertThat(client.text(6)).isEqualTo("3\nabc");
             }
             assertThat(client.rest()).as("not the last chunk").doesNotContain("0\r\n");
@@ -250,7 +250,7 @@ class ForwarderIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc");
             try (RawConnection next = origin.accept()) {
-                assertThat(lower(next.head())).contains("content-length: 10");
+                assertThat(lower(next.headers())).contains("content-length: 10");
                 assertThat(next.text(3)).isEqualTo("abc");
                 client.reset();
                 assertThat(next.rest()).isEmpty();
@@ -288,10 +288,10 @@ class ForwarderIT {
             relay.membership().put(Relays.member(Relays.A, frontend, moved.url()));
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = moved.accept()) {
-                assertThat(next.head()).startsWith("GET /version ");
+                assertThat(next.headers()).startsWith("GET /version ");
                 next.send("HTTP/1.1 200 OK\nContent-Length: 0\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 200");
+            assertThat(client.headers()).startsWith("HTTP/1.1 200");
         }
     }
 }

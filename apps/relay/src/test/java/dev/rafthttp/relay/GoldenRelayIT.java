@@ -90,7 +90,7 @@ class GoldenRelayIT {
 
     private void respond(RawConnection next, GoldenStream golden, RecordingCallback raft) {
         StreamType type = StreamType.valueOf(golden.lane().name());
-        if (raft.processed().isEmpty() && next.head().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
+        if (raft.processed().isEmpty() && next.headers().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
             close(stream);
             stream = next;
             next.send(
@@ -162,10 +162,10 @@ class GoldenRelayIT {
             Thread sending = new Thread(() -> client.send(body), "sender");
             sending.start();
             try (RawConnection next = target.accept()) {
-                assertThat(next.head()).startsWith("POST " + path + " ");
+                assertThat(next.headers()).startsWith("POST " + path + " ");
                 assertThat(next.bytes(body.length)).isEqualTo(body);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-                assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
             }
         }
     }

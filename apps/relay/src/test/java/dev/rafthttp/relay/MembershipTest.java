@@ -55,7 +55,7 @@ class MembershipTest {
 
     /** A change holds the lock while names are looked up, which takes seconds when the name server is silent. */
     @Test
-    void shouldAnswerWhileAChangeIsUnderWay() throws Exception {
+    void shouldRespondWhileAChangeIsUnderWay() throws Exception {
         List<RelayMember> all;
         synchronized (membership) {
             all = CompletableFuture.supplyAsync(membership::all).get(20, TimeUnit.SECONDS);

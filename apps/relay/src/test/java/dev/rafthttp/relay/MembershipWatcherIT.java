@@ -84,7 +84,7 @@ class MembershipWatcherIT {
 
     private String streamOfBAtA() {
         try (RawConnection client = RawConnection.to(listedA.peerUrls().get(0))) {
-            return client.send(Relays.streamRequest()).head();
+            return client.send(Relays.streamRequest()).headers();
         }
     }
 
@@ -172,7 +172,7 @@ class MembershipWatcherIT {
             } else {
                 back.lists(listedA);
                 back.hasRemoved(B);
-                await().until(this::streamOfBAtA, head -> head.startsWith("HTTP/1.1 410 "));
+                await().until(this::streamOfBAtA, headers -> headers.startsWith("HTTP/1.1 410 "));
             }
         }
     }

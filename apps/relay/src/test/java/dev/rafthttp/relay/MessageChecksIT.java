@@ -59,9 +59,9 @@ class MessageChecksIT {
                 .send("GET /raft/stream/message/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                         + Relays.OF_CLUSTER + "\n");
         writer = b.accept();
-        writer.head();
+        writer.headers();
         writer.send("HTTP/1.1 200 OK\n" + Relays.OF_CLUSTER + "Transfer-Encoding: chunked\n\n");
-        assertThat(reader.head()).startsWith("HTTP/1.1 200 ");
+        assertThat(reader.headers()).startsWith("HTTP/1.1 200 ");
         // The first link heartbeat: the stream is attached.
         reader.bytes(1);
     }
@@ -94,14 +94,15 @@ class MessageChecksIT {
                 .array();
     }
 
-    private void assertResponse(
-            int status, String path, String context, UnaryOperator<String> headers, String moreInHex) {
+    private void assertResponse(int status, String path, String context, UnaryOperator<String> edit, String moreInHex) {
         byte[] body = path.equals("/raft")
                 ? message(MessageType.MsgHeartbeat, context, moreInHex)
                 : framed(message(MessageType.MsgSnap, context, moreInHex));
-        String head = headers.apply(Relays.headOfB("POST " + path, body.length));
+        String headers = edit.apply(Relays.headersOfB("POST " + path, body.length));
         try (RawConnection client = RawConnection.to(frontendOfA)) {
-            assertThat(client.send(head).send(body).head()).as(head + moreInHex).startsWith("HTTP/1.1 " + status + " ");
+            assertThat(client.send(headers).send(body).headers())
+                    .as(headers + moreInHex)
+                    .startsWith("HTTP/1.1 " + status + " ");
         }
     }
 
@@ -115,17 +116,18 @@ class MessageChecksIT {
     }
 
     private void assertOnlyTheNextPostPasses() {
-        assertResponse(204, "/raft", VALID, head -> head, "");
+        assertResponse(204, "/raft", VALID, headers -> headers, "");
         assertOnlyTheValidMessagePassed();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
     void shouldRefuseAPostWhenItIsOfAnotherClusterOrVersion(String path) {
-        assertResponse(412, path, INVALID, head -> head.replace("cafe", "beef"), "");
-        assertResponse(412, path, INVALID, head -> head.replace("X-Etcd-Cluster-ID: cafe\n", ""), "");
-        assertResponse(412, path, INVALID, head -> head.replace("3.6.0", "2.3.0"), "");
-        assertResponse(412, path, INVALID, head -> head.replace("\n\n", "\nX-Min-Cluster-Version: 9.0.0\n\n"), "");
+        assertResponse(412, path, INVALID, headers -> headers.replace("cafe", "beef"), "");
+        assertResponse(412, path, INVALID, headers -> headers.replace("X-Etcd-Cluster-ID: cafe\n", ""), "");
+        assertResponse(412, path, INVALID, headers -> headers.replace("3.6.0", "2.3.0"), "");
+        assertResponse(
+                412, path, INVALID, headers -> headers.replace("\n\n", "\nX-Min-Cluster-Version: 9.0.0\n\n"), "");
 
         assertOnlyTheNextPostPasses();
     }
@@ -140,7 +142,7 @@ class MessageChecksIT {
                 "X-Min-Cluster-Version: 3.0.0\nX-Min-Cluster-Version: 9.0.0",
                 "Connection: X-Server-From",
                 "Connection: keep-alive, x-etcd-cluster-id")) {
-            assertResponse(400, path, INVALID, head -> head.replace("\n\n", "\n" + header + "\n\n"), "");
+            assertResponse(400, path, INVALID, headers -> headers.replace("\n\n", "\n" + header + "\n\n"), "");
         }
 
         assertOnlyTheNextPostPasses();
@@ -150,7 +152,7 @@ class MessageChecksIT {
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
     void shouldRefuseAPostWhenEtcdWouldReadItsMessageDifferently(String path) {
         for (String more : List.of(TERM_AS_BYTES, WIDE_TAG_OF_FROM, UNKNOWN_TYPE_TOO)) {
-            assertResponse(400, path, INVALID, head -> head, more);
+            assertResponse(400, path, INVALID, headers -> headers, more);
         }
 
         assertOnlyTheNextPostPasses();

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code POST /raft}, over sockets: passed on byte for byte, answered as the member answers, and counted. */
+/** {@code POST /raft}, over sockets: passed on byte for byte, counted, and given the member's response. */
 class PostIT extends RelayFixture {
     private static final byte[] MESSAGE = message().build().toByteArray();
 
@@ -42,13 +42,13 @@ class PostIT extends RelayFixture {
                 .addEntries(Entry.newBuilder().setTerm(7).setIndex(1));
     }
 
-    private static String head(String length) {
+    private static String headers(String length) {
         return "POST /raft HTTP/1.1\nHost: a\nX-Server-From: b\nContent-Type: application/protobuf\n"
                 + Relays.OF_CLUSTER + length + "\n\n";
     }
 
     private static String withLength() {
-        return head("Content-Length: " + MESSAGE.length);
+        return headers("Content-Length: " + MESSAGE.length);
     }
 
     private void awaitCounts(long in, long out, Map<String, Long> dropped) {
@@ -60,21 +60,21 @@ class PostIT extends RelayFixture {
     void shouldTakeTheChecksumAwayWhenItMatches() {
         String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(MESSAGE)));
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Digest: " + digest + "\nContent-Length: " + MESSAGE.length))
+            client.send(headers("Content-Digest: " + digest + "\nContent-Length: " + MESSAGE.length))
                     .send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head()).doesNotContainIgnoringCase("digest");
+                assertThat(next.headers()).doesNotContainIgnoringCase("digest");
                 assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
             }
         }
     }
 
     @Test
-    void shouldPassTheSameBytesAndAnswerOnWhenTheMemberTakesThem() {
+    void shouldPassTheSameBytesAndResponseOnWhenTheMemberTakesThem() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head()
+                assertThat(next.headers()
                                 .toLowerCase(Locale.ROOT)
                                 .lines()
                                 .filter(line -> !line.startsWith("via: 1.1 rafthttp-")))
@@ -90,7 +90,7 @@ class PostIT extends RelayFixture {
                 assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 No Content\n").contains("X-Etcd-Cluster-ID: cafe\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 No Content\n").contains("X-Etcd-Cluster-ID: cafe\n");
         }
         awaitCounts(1, 1, Map.of());
     }
@@ -101,7 +101,7 @@ class PostIT extends RelayFixture {
                 RawConnection client = RawConnection.to(frontend)) {
             // HTTP/1.0, so that the response is the lines alone.
             tap.send("GET /v1/tap?type=MsgApp HTTP/1.0\n\n");
-            assertThat(tap.head()).startsWith("HTTP/1.1 200 ");
+            assertThat(tap.headers()).startsWith("HTTP/1.1 200 ");
 
             client.send(withLength()).send(MESSAGE);
 
@@ -113,21 +113,21 @@ class PostIT extends RelayFixture {
     @Test
     void shouldPassTheMessageOnWholeWhenItComesInChunksAfterAnExpectation() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Transfer-Encoding: chunked\nExpect: 100-continue"));
-            assertThat(client.head()).startsWith("HTTP/1.1 100 ");
+            client.send(headers("Transfer-Encoding: chunked\nExpect: 100-continue"));
+            assertThat(client.headers()).startsWith("HTTP/1.1 100 ");
             client.send("1\n").send(new byte[] {MESSAGE[0]}).send("\n");
             client.send(Integer.toHexString(MESSAGE.length - 1) + "\n")
                     .send(Arrays.copyOfRange(MESSAGE, 1, MESSAGE.length))
                     .send("\n0\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head().toLowerCase(Locale.ROOT))
+                assertThat(next.headers().toLowerCase(Locale.ROOT))
                         .contains("content-length: " + MESSAGE.length + "\n")
                         .doesNotContain("transfer-encoding")
                         .doesNotContain("expect");
                 assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
         awaitCounts(1, 1, Map.of());
     }
@@ -137,12 +137,12 @@ class PostIT extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.bytes(MESSAGE.length);
                 next.send("HTTP/1.1 412 Precondition Failed\nX-Etcd-Cluster-ID: beef\nContent-Length: 19\n\n"
                         + "cluster ID mismatch");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 412 ").contains("X-Etcd-Cluster-ID: beef\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 412 ").contains("X-Etcd-Cluster-ID: beef\n");
             assertThat(client.text(19)).isEqualTo("cluster ID mismatch");
         }
         awaitCounts(1, 0, Map.of("refused", 1L));
@@ -156,15 +156,15 @@ class PostIT extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.bytes(MESSAGE.length);
                 next.send("HTTP/1.1 " + statusAndHeaders + "\nContent-Length: " + body.length() + "\n\n")
                         .send(body.getBytes(StandardCharsets.UTF_8));
             }
-            String head = client.head();
-            Matcher length = Pattern.compile("Content-Length: (\\d+)").matcher(head);
+            String headers = client.headers();
+            Matcher length = Pattern.compile("Content-Length: (\\d+)").matcher(headers);
             assertThat(length.find()).isTrue();
-            return head + client.text(Integer.parseInt(length.group(1)));
+            return headers + client.text(Integer.parseInt(length.group(1)));
         }
     }
 
@@ -191,8 +191,8 @@ class PostIT extends RelayFixture {
     @Test
     void shouldRespond400AsEtcdWhenTheBodyIsNoMessage() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
-            assertThat(client.head())
+            client.send(headers("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
+            assertThat(client.headers())
                     .startsWith("HTTP/1.1 400 ")
                     .contains("X-Etcd-Cluster-ID: cafe\n")
                     .containsPattern("\nDate: .* GMT\n");
@@ -207,7 +207,7 @@ class PostIT extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend)) {
             String encoded = withLength().replace("/raft", path).replace("\n\n", "\nContent-Encoding: gzip\n\n");
             client.send(encoded).send(MESSAGE);
-            assertThat(client.head()).startsWith("HTTP/1.1 415 ").contains("X-Etcd-Cluster-ID: cafe\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 415 ").contains("X-Etcd-Cluster-ID: cafe\n");
             String line = "Unsupported Media Type (Content-Encoding \"gzip\": expected a body that is not encoded)\n";
             assertThat(client.text(line.length())).isEqualTo(line);
         }
@@ -220,36 +220,36 @@ class PostIT extends RelayFixture {
             client.send(withLength().replace("\n\n", "\nContent-Encoding: identity\n\n"))
                     .send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 assertThat(next.bytes(MESSAGE.length)).isEqualTo(MESSAGE);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
     }
 
     @Test
-    void shouldAnswerAndNotHandOnWhatIsForOrFromAnotherMember() {
+    void shouldRespondAndNotHandOnWhatIsForOrFromAnotherMember() {
         byte[] forC = message().setTo(Relays.C.value()).build().toByteArray();
         byte[] fromC = message().setFrom(Relays.C.value()).build().toByteArray();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: " + forC.length)).send(forC);
-            assertThat(client.head()).startsWith("HTTP/1.1 412 ").contains("X-Etcd-Cluster-ID: cafe\n");
+            client.send(headers("Content-Length: " + forC.length)).send(forC);
+            assertThat(client.headers()).startsWith("HTTP/1.1 412 ").contains("X-Etcd-Cluster-ID: cafe\n");
             assertThat(client.text(18)).isEqualTo("to field mismatch\n");
 
-            client.send(head("Content-Length: " + fromC.length)).send(fromC);
-            assertThat(client.head()).startsWith("HTTP/1.1 404 ");
+            client.send(headers("Content-Length: " + fromC.length)).send(fromC);
+            assertThat(client.headers()).startsWith("HTTP/1.1 404 ");
             assertThat(client.text(13)).isEqualTo("invalid from\n");
 
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 assertThat(next.bytes(MESSAGE.length))
                         .as("the first message that is handed on")
                         .isEqualTo(MESSAGE);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
         awaitCounts(3, 1, Map.of("to_mismatch", 1L, "from_mismatch", 1L));
     }
@@ -262,21 +262,21 @@ class PostIT extends RelayFixture {
                 .build()
                 .toByteArray();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: " + proposal.length)).send(proposal);
+            client.send(headers("Content-Length: " + proposal.length)).send(proposal);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 assertThat(next.bytes(proposal.length)).isEqualTo(proposal);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
     }
 
     @Test
     void shouldRespond413BeforeTheBodyWhenItIsAnnouncedAboveTheLimit() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: " + (HeapLimits.OF_JVM.postBytes() + 1)));
-            assertThat(client.head()).startsWith("HTTP/1.1 413 ");
+            client.send(headers("Content-Length: " + (HeapLimits.OF_JVM.postBytes() + 1)));
+            assertThat(client.headers()).startsWith("HTTP/1.1 413 ");
         }
     }
 
@@ -289,19 +289,19 @@ class PostIT extends RelayFixture {
             limited.start();
             limited.traffic().know(Relays.B);
             try (RawConnection above = RawConnection.to(other)) {
-                above.send(head("Content-Length: 1025"));
-                String refused = above.head();
+                above.send(headers("Content-Length: 1025"));
+                String refused = above.headers();
                 assertThat(refused).startsWith("HTTP/1.1 413 ");
                 int length = Integer.parseInt(refused.replaceAll("(?s).*Content-Length: (\\d+).*", "$1"));
                 assertThat(above.text(length)).contains("the limit is 1024 bytes");
             }
             try (RawConnection within = RawConnection.to(other)) {
-                within.send(head("Content-Length: " + MESSAGE.length)).send(MESSAGE);
+                within.send(headers("Content-Length: " + MESSAGE.length)).send(MESSAGE);
                 try (RawConnection next = origin.accept()) {
-                    next.head();
+                    next.headers();
                     next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                 }
-                assertThat(within.head()).startsWith("HTTP/1.1 204 ");
+                assertThat(within.headers()).startsWith("HTTP/1.1 204 ");
             }
         }
     }
@@ -312,21 +312,21 @@ class PostIT extends RelayFixture {
         byte[] piece = new byte[1 << 20];
         int pieces = (HeapLimits.OF_JVM.postBytes() >> 20) + 8;
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: " + (long) pieces * piece.length));
+            client.send(headers("Content-Length: " + (long) pieces * piece.length));
             for (int i = 0; i < pieces; i++) {
                 client.send(piece);
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 413 ").contains("Connection: close\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 413 ").contains("Connection: close\n");
         }
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Transfer-Encoding: chunked"));
+            client.send(headers("Transfer-Encoding: chunked"));
             for (int i = 0; i < pieces; i++) {
                 client.send(Integer.toHexString(piece.length) + "\n")
                         .send(piece)
                         .send("\n");
             }
             client.send("0\n\n");
-            assertThat(client.head()).startsWith("HTTP/1.1 413 ").contains("Connection: close\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 413 ").contains("Connection: close\n");
         }
     }
 
@@ -336,8 +336,8 @@ class PostIT extends RelayFixture {
         try (LogLines log = LogLines.of(PostInspector.class)) {
             for (int i = 0; i < posts; i++) {
                 try (RawConnection client = RawConnection.to(frontend)) {
-                    client.send(head("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
-                    assertThat(client.head()).startsWith("HTTP/1.1 400 ");
+                    client.send(headers("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
+                    assertThat(client.headers()).startsWith("HTTP/1.1 400 ");
                 }
             }
             assertThat(log.warnings()).hasSizeLessThan(posts / 2);
@@ -363,7 +363,7 @@ class PostIT extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(withLength()).send(MESSAGE);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.bytes(MESSAGE.length);
             }
             assertThat(client.isHungUpOn()).isTrue();
@@ -380,7 +380,7 @@ class PostIT extends RelayFixture {
         try (RawConnection another = RawConnection.to(frontend)) {
             another.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head()).startsWith("GET /version ");
+                assertThat(next.headers()).startsWith("GET /version ");
             }
         }
         assertThat(counts().types()).isEmpty();
@@ -395,15 +395,15 @@ class PostIT extends RelayFixture {
                 .build()
                 .toByteArray();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head("Content-Length: " + untrusted.length).replace("X-Server-From: b", "X-Server-From: 99"))
+            client.send(headers("Content-Length: " + untrusted.length).replace("X-Server-From: b", "X-Server-From: 99"))
                     .send(untrusted);
-            assertThat(client.head()).startsWith("HTTP/1.1 404 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 404 ");
         }
         assertThat(relay.traffic().directions()).isEmpty();
         assertThat(relay.traffic().others().types()).containsOnlyKeys(MessageType.MsgHeartbeat);
     }
 
-    /** The member does not answer in this test. So a response is the relay's own. */
+    /** The member does not respond in this test. So a response is the relay's own. */
     @ParameterizedTest
     @CsvSource({
         "post /raft, X-Server-From: b, 405",
@@ -424,7 +424,7 @@ class PostIT extends RelayFixture {
                             + MESSAGE.length + "\n\n")
                     .send(MESSAGE);
 
-            assertThat(client.head()).startsWith("HTTP/1.1 " + status + " ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 " + status + " ");
         }
     }
 
@@ -438,7 +438,7 @@ class PostIT extends RelayFixture {
     void shouldRefuseALongBodyWhenTheMemberWouldKeepAllOfIt(String line, String length) {
         try (RawConnection client = RawConnection.to(frontend)) {
             assertThat(client.send(line + " HTTP/1.1\nHost: a\n" + length + "\n\n")
-                            .head())
+                            .headers())
                     .startsWith("HTTP/1.1 413 ");
         }
     }
@@ -457,7 +457,7 @@ class PostIT extends RelayFixture {
                     .send(MESSAGE);
 
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head())
+                assertThat(next.headers())
                         .contains("X-Server-Version: 3.8.0\n", "X-Min-Cluster-Version: 3.0.0\n")
                         .doesNotContain("v3.");
             }
@@ -476,9 +476,9 @@ class PostIT extends RelayFixture {
     @ValueSource(strings = {"Content-Length: 0", "Accept: */*"})
     void shouldRespond400WhenASnapshotHasNoBody(String header) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head(header).replace("/raft", "/raft/snapshot"));
+            client.send(headers(header).replace("/raft", "/raft/snapshot"));
 
-            assertThat(client.head()).startsWith("HTTP/1.1 400 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 400 ");
         }
     }
 }

@@ -108,17 +108,17 @@ class RelayApiIT {
                 .toList();
     }
 
-    /** Through a frontend: what the member behind it answers. */
+    /** Through a frontend: the response of the member behind it. */
     private static boolean passes(URI frontend, ScriptedOrigin member) {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             while (true) {
                 // Other members' member proxies dial streams here too.
                 try (RawConnection next = member.accept()) {
-                    boolean probe = next.head().startsWith("GET /version ");
+                    boolean probe = next.headers().startsWith("GET /version ");
                     next.send("HTTP/1.1 404 Not Found\nContent-Length: 0\n\n");
                     if (probe) {
-                        return client.head().startsWith("HTTP/1.1 404 ");
+                        return client.headers().startsWith("HTTP/1.1 404 ");
                     }
                 }
             }
@@ -219,10 +219,10 @@ class RelayApiIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = target.accept()) {
-                next.head();
+                next.headers();
                 // The relay would replace this connection after 2 s, which a busy machine may need.
                 next.send("HTTP/1.1 200 OK\nConnection: close\nContent-Length: 0\n\n");
-                client.head();
+                client.headers();
                 String both = "{\"name\":\"a\",\"frontend\":[\"" + frontend + "\",\"" + other + "\"],\"target\":\""
                         + target.url() + "\"}";
 
@@ -230,12 +230,12 @@ class RelayApiIT {
                 assertThat(isBound(other)).isTrue();
                 client.send("GET /members HTTP/1.1\nHost: a\n\n");
                 try (RawConnection second = target.accept()) {
-                    assertThat(second.head())
+                    assertThat(second.headers())
                             .as("on the client's same connection")
                             .startsWith("GET /members ");
                     second.send("HTTP/1.1 200 OK\nContent-Length: 0\n\n");
                 }
-                client.head();
+                client.headers();
 
                 assertThat(ask("PUT", "/v1/members/a", member("a", other, target.url()))
                                 .statusCode())
@@ -271,7 +271,7 @@ class RelayApiIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(client.head()).startsWith("HTTP/1.1 410 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 410 ");
         }
         HttpResponse<String> unknown = ask("GET", "/v1/members/b", "");
         assertThat(unknown.statusCode()).isEqualTo(404);
@@ -289,21 +289,21 @@ class RelayApiIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(client.head()).startsWith("HTTP/1.1 410 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 410 ");
         }
         assertThat(ask("DELETE", "/v1/members/b", "").statusCode()).isEqualTo(204);
     }
 
-    /** What the member behind {@link #frontend} is answered when it asks another member's proxy for a stream. */
+    /** The response that the member behind {@link #frontend} gets when it asks another member's proxy for a stream. */
     private static int streamStatusOfA(URI frontendOfB, ScriptedOrigin b, String httpResponse) {
         try (RawConnection client = RawConnection.to(frontendOfB)) {
             client.send("GET /raft/stream/msgapp/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
             try (RawConnection next = b.accept()) {
-                next.head();
+                next.headers();
                 next.send(httpResponse);
             }
-            return Integer.parseInt(client.head().substring("HTTP/1.1 ".length(), "HTTP/1.1 200".length()));
+            return Integer.parseInt(client.headers().substring("HTTP/1.1 ".length(), "HTTP/1.1 200".length()));
         }
     }
 
@@ -371,7 +371,7 @@ class RelayApiIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("GET /raft/stream/msgapp/c HTTP/1.1\nHost: a\nX-Server-From: c\nX-Raft-To: a\n"
                     + "X-Server-Version: 3.4.23\nX-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(client.head()).startsWith("HTTP/1.1 410 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 410 ");
         }
     }
 

@@ -194,7 +194,7 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldTellThatAMemberIsContestedWhenTwoProcessesTakeEachOthersStreams() throws Exception {
+    void shouldTellThatAMemberIsDuplicatedWhenTwoProcessesTakeEachOthersStreams() throws Exception {
         startRelayOfBoth();
         startMember(Relays.B, targets.get(Relays.B));
         EventReader events = events("");
@@ -202,7 +202,7 @@ class RelayEventsIT {
         startMember(Relays.A, targets.get(Relays.A));
         startMember(Relays.A, Relays.freeUrl());
 
-        assertThat(events.await("member-contested", "\"frontend\":\"b\",\"from\":\"a\""))
+        assertThat(events.await("duplicate-member", "\"frontend\":\"b\",\"from\":\"a\""))
                 .contains("\"status\":503", "two processes say that they are this member");
     }
 

@@ -58,10 +58,10 @@ class RelayLoopTest {
     }
 
     @Test
-    void shouldAnswerThatThereIsALoopWhenARequestComesBack() {
+    void shouldRespondThatThereIsALoopWhenARequestComesBack() {
         assertLoop("GET /version HTTP/1.1\nHost: a\n\n", new byte[0]);
         byte[] snapshot = Relays.snapshotHeader();
-        assertLoop(Relays.headOfB("POST /raft/snapshot", snapshot.length), snapshot);
+        assertLoop(Relays.headersOfB("POST /raft/snapshot", snapshot.length), snapshot);
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgApp)
                 .setFrom(Relays.B.value())
@@ -88,7 +88,7 @@ class RelayLoopTest {
     private String viaOfTheRelay() {
         try (RawConnection client = RawConnection.to(frontendOfB);
                 RawConnection next = askForVersion(client)) {
-            return next.head()
+            return next.headers()
                     .lines()
                     .filter(line -> line.startsWith("Via: "))
                     .map(line -> line.substring("Via: ".length()))
@@ -102,11 +102,11 @@ class RelayLoopTest {
         return memberB.accept();
     }
 
-    private void assertLoop(String head, byte[] body) {
+    private void assertLoop(String headers, byte[] body) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(head).send(body);
+            client.send(headers).send(body);
 
-            assertThat(client.head()).as(head).startsWith("HTTP/1.1 508 ");
+            assertThat(client.headers()).as(headers).startsWith("HTTP/1.1 508 ");
             String line = "the relay's next hop is the relay itself, at the frontend of member a";
             assertThat(client.text(line.length())).isEqualTo(line);
         }

@@ -24,7 +24,7 @@ class RelayMetricsIT extends RelayFixture {
     }
 
     @Test
-    void shouldTellWhatPassedBetweenPresentMembersAndWhatThePageSays() throws Exception {
+    void shouldTellWhatPassedBetweenPresentMembersAndWhatTheDocumentSays() throws Exception {
         relay.membership().put(Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
         counts().in(MessageType.MsgApp, 2);
         counts().out(MessageType.MsgApp, 1);

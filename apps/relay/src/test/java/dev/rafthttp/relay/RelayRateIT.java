@@ -54,16 +54,16 @@ class RelayRateIT {
         return refused.has("too_fast") ? refused.get("too_fast").getAsLong() : 0;
     }
 
-    private void assertResponse(int status, String head, byte[] body) {
+    private void assertResponse(int status, String headers, byte[] body) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            assertThat(client.send(head).send(body).head()).as(head).startsWith("HTTP/1.1 " + status + " ");
+            assertThat(client.send(headers).send(body).headers()).as(headers).startsWith("HTTP/1.1 " + status + " ");
         }
     }
 
     /** Each body that is no message counts as 100 requests. */
     private void useTheRateUp() {
         for (int i = 0; i < 11; i++) {
-            assertResponse(400, Relays.headOfB("POST /raft", 1), new byte[] {-1});
+            assertResponse(400, Relays.headersOfB("POST /raft", 1), new byte[] {-1});
         }
     }
 
@@ -76,8 +76,8 @@ class RelayRateIT {
         assertResponse(204, "POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\n", new byte[] {8, 1});
         assertResponse(204, "GET /version HTTP/1.1\nHost: a\n\n", NO_BODY);
         assertResponse(204, "GET /raft/probing HTTP/1.1\nHost: a\n\n", NO_BODY);
-        assertResponse(204, Relays.headOfB("POST /raft", message.length), message);
-        assertResponse(204, Relays.headOfB("POST /raft/snapshot", snapshot.length), snapshot);
+        assertResponse(204, Relays.headersOfB("POST /raft", message.length), message);
+        assertResponse(204, Relays.headersOfB("POST /raft/snapshot", snapshot.length), snapshot);
         await().untilAsserted(() -> assertResponse(502, Relays.streamRequest(), NO_BODY));
         assertThat(tooFast()).isZero();
 
@@ -93,7 +93,7 @@ class RelayRateIT {
         try (RawConnection client = RawConnection.to(frontend)) {
             for (int i = 0; i < 1_200; i++) {
                 client.send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\n\b\1");
-                assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
             }
         }
 
@@ -114,7 +114,7 @@ class RelayRateIT {
 
             assertThat(forwarded.get(0).isHungUpOn()).isTrue();
             forwarded.get(FEW.unauthenticated()).send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(clients.get(FEW.unauthenticated()).head()).startsWith("HTTP/1.1 204 ");
+            assertThat(clients.get(FEW.unauthenticated()).headers()).startsWith("HTTP/1.1 204 ");
         } finally {
             clients.forEach(RawConnection::close);
             forwarded.forEach(RawConnection::close);
@@ -126,7 +126,7 @@ class RelayRateIT {
         while (true) {
             RawConnection connection = origin.accept();
             if (connection.beginsWith("POST /leases ")) {
-                connection.head();
+                connection.headers();
                 return connection;
             }
             connection.close();

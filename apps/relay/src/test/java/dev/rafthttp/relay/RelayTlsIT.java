@@ -317,13 +317,13 @@ class RelayTlsIT {
         PeerTls old = ca.mutual(folder, "member-b", "127.0.0.1");
 
         try (RawConnection stream = await().atMost(LIMIT)
-                .until(() -> askForStream(old), each -> each.head().startsWith("HTTP/1.1 200 "))) {
+                .until(() -> askForStream(old), each -> each.headers().startsWith("HTTP/1.1 200 "))) {
             relay.membership().put(changed);
 
             assertThat(CompletableFuture.supplyAsync(stream::rest)).succeedsWithin(LIMIT);
         }
         try (RawConnection again = askForStream(old)) {
-            assertThat(again.head()).startsWith("HTTP/1.1 412 ");
+            assertThat(again.headers()).startsWith("HTTP/1.1 412 ");
         }
     }
 }

@@ -45,12 +45,12 @@ class RelayedStreamIT {
     @Test
     void shouldTellEachMemberTheVersionOfTheOtherWhenAStreamIsOpened() {
         try (RawConnection b = ask("3.5.30");
-                RawConnection answering = a.accept()) {
-            assertThat(answering.head()).contains("X-Server-From: b\n", "X-Server-Version: 3.5.30\n");
-            answering.send(
+                RawConnection responding = a.accept()) {
+            assertThat(responding.headers()).contains("X-Server-From: b\n", "X-Server-Version: 3.5.30\n");
+            responding.send(
                     "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.4.23\nTransfer-Encoding: chunked\n\n");
 
-            assertThat(b.head()).startsWith("HTTP/1.1 200 OK\n").contains("X-Server-Version: 3.4.23\n");
+            assertThat(b.headers()).startsWith("HTTP/1.1 200 OK\n").contains("X-Server-Version: 3.4.23\n");
         }
     }
 
@@ -58,11 +58,11 @@ class RelayedStreamIT {
     void shouldTellTheNewVersionWhenTheMemberHasBeenUpgraded() {
         for (String version : new String[] {"3.5.30", "3.6.16"}) {
             try (RawConnection b = ask(version);
-                    RawConnection answering = a.accept()) {
-                assertThat(answering.head()).contains("X-Server-Version: " + version + "\n");
+                    RawConnection responding = a.accept()) {
+                assertThat(responding.headers()).contains("X-Server-Version: " + version + "\n");
                 // Otherwise the relay may ask again on this connection, which ends here.
-                answering.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n");
-                b.head();
+                responding.send("HTTP/1.1 404 Not Found\nConnection: close\nContent-Length: 0\n\n");
+                b.headers();
             }
         }
     }
@@ -71,17 +71,17 @@ class RelayedStreamIT {
     void shouldPassTheRefusalOnWordForWordWhenTheMemberRefuses() {
         String body = "error sender not found\n";
         try (RawConnection b = ask("3.6.16");
-                RawConnection answering = a.accept()) {
-            answering.head();
-            answering
+                RawConnection responding = a.accept()) {
+            responding.headers();
+            responding
                     .send("HTTP/1.1 404 Not Found\nContent-Type: text/plain; charset=utf-8\nX-Twice: 1\nX-Twice: 2\n"
                             + "X-Etcd-Cluster-Id: cafe\nX-Server-Version: 3.7.3\nDate: then\nConnection: close\nContent-Length: "
                             + body.length() + "\n\n")
                     .send(body.getBytes(StandardCharsets.US_ASCII));
 
-            String head = b.head();
-            assertThat(head).startsWith("HTTP/1.1 404 Not Found\n");
-            assertThat(head.toLowerCase(Locale.ROOT).lines().skip(1))
+            String headers = b.headers();
+            assertThat(headers).startsWith("HTTP/1.1 404 Not Found\n");
+            assertThat(headers.toLowerCase(Locale.ROOT).lines().skip(1))
                     .containsExactlyInAnyOrder(
                             // Servlets write it without the blank.
                             "content-type: text/plain;charset=utf-8",
@@ -100,12 +100,12 @@ class RelayedStreamIT {
     @CsvSource({"3.x, 3.6.0", "v3.8.0, 3.8.0"})
     void shouldPassOnlyAVersionThatEtcdSurvivesWhenTheNextHopRefuses(String version, String passed) {
         try (RawConnection b = ask("3.6.16");
-                RawConnection answering = a.accept()) {
-            answering.head();
-            answering.send("HTTP/1.1 404 Not Found\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: " + version
+                RawConnection responding = a.accept()) {
+            responding.headers();
+            responding.send("HTTP/1.1 404 Not Found\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: " + version
                     + "\nContent-Length: 0\n\n");
 
-            assertThat(b.head())
+            assertThat(b.headers())
                     .startsWith("HTTP/1.1 404 ")
                     .doesNotContain(version)
                     .contains("X-Server-Version: " + passed + "\n");

@@ -57,13 +57,13 @@ class RemovalTest {
 
     private String ask() {
         try (RawConnection b = RawConnection.to(frontendOfA)) {
-            return b.send(Relays.streamRequest()).head();
+            return b.send(Relays.streamRequest()).headers();
         }
     }
 
     /** On a busy machine the dial may time out, which is a 503. */
     private String askUntilDialled() {
-        return await().until(this::ask, head -> !head.startsWith("HTTP/1.1 503 "));
+        return await().until(this::ask, headers -> !headers.startsWith("HTTP/1.1 503 "));
     }
 
     /** What the status of each relay lists, as "member by member". */

@@ -42,13 +42,13 @@ class RequestTargetIT {
     }
 
     /** The whole response, which must not say where the next hop is. */
-    private String responseTo(String head, byte[] body) {
+    private String responseTo(String headers, byte[] body) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            String response = client.send(head.replace("\n\n", "\nConnection: close\n\n"))
+            String response = client.send(headers.replace("\n\n", "\nConnection: close\n\n"))
                     .send(body)
                     .rest();
             assertThat(response)
-                    .as(head)
+                    .as(headers)
                     .doesNotContain(
                             origin.url().getHost(),
                             Integer.toString(origin.url().getPort()));
@@ -58,7 +58,7 @@ class RequestTargetIT {
 
     private String responseTo(String line) {
         byte[] body = line.contains("snapshot") ? Relays.snapshotHeader() : MESSAGE;
-        return responseTo(Relays.headOfB(line, body.length), body);
+        return responseTo(Relays.headersOfB(line, body.length), body);
     }
 
     private void assertRefused(String status, String... lines) {

@@ -32,8 +32,8 @@ class SnapshotIT extends RelayFixture {
             .setFrom(Relays.B.value())
             .setTo(Relays.A.value())
             .build();
-    private static final String HEAD = "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\n" + Relays.OF_CLUSTER
-            + "Transfer-Encoding: chunked\n\n";
+    private static final String HEADERS = "POST /raft/snapshot HTTP/1.1\nHost: a\nX-Server-From: b\n"
+            + Relays.OF_CLUSTER + "Transfer-Encoding: chunked\n\n";
 
     private static RawConnection chunk(RawConnection client, byte[] bytes) {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
@@ -47,40 +47,40 @@ class SnapshotIT extends RelayFixture {
                                 .build(),
                         BodyHandlers.ofLines());
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
                 chunk(client, snapshotHeader());
                 assertThat(tap.body().findFirst().orElseThrow())
                         .contains("MsgSnap")
                         .contains("b → a");
                 chunk(client, new byte[] {1}).send("0\n\n");
-                next.head();
+                next.headers();
                 next.chunks();
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
     }
 
     @Test
     void shouldPassEachPieceOnAtOnceAndCountTheMessageWhenItComesByteForByte() {
-        byte[] head = snapshotHeader();
+        byte[] header = snapshotHeader();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head().toLowerCase(Locale.ROOT))
+                assertThat(next.headers().toLowerCase(Locale.ROOT))
                         .startsWith("post /raft/snapshot ")
                         .doesNotContain("expect:");
-                for (byte each : head) {
+                for (byte each : header) {
                     chunk(client, new byte[] {each});
                 }
                 await().untilAsserted(() -> assertThat(counts().types()).containsKey(MessageType.MsgSnap));
                 chunk(client, new byte[] {1, 2, 3}).send("0\n\n");
                 byte[] body = next.chunks();
-                assertThat(body).hasSize(head.length + 3).startsWith(head).endsWith(1, 2, 3);
+                assertThat(body).hasSize(header.length + 3).startsWith(header).endsWith(1, 2, 3);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
         await().untilAsserted(() ->
                 assertThat(counts().types().get(MessageType.MsgSnap).out()).isEqualTo(1));
@@ -89,9 +89,9 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldNotLookWholeToTheMemberWhenTheSenderBreaks() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 chunk(client, snapshotHeader());
                 next.bytes(snapshotHeader().length);
                 client.reset();
@@ -104,9 +104,9 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldFailToTheSenderWhenTheMemberBreaks() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 chunk(client, snapshotHeader());
                 next.bytes(snapshotHeader().length);
                 next.reset();
@@ -118,12 +118,12 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldPassTheRefusalOnBeforeTheBodyWhenTheMemberRefusesTheHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.send("HTTP/1.1 412 Precondition Failed\nContent-Length: 19\n\ncluster ID mismatch");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 412 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
             assertThat(client.text(19)).isEqualTo("cluster ID mismatch");
         }
     }
@@ -131,12 +131,12 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldRespond502WithItsWordsWhenAProxyForbids() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.send("HTTP/1.1 403 Forbidden\nContent-Length: 19\n\nRBAC: access denied");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 502 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 502 ");
             assertThat(client.text(48)).isEqualTo("the next hop answered 403 \"RBAC: access denied\"\n");
         }
     }
@@ -144,13 +144,13 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldPassTheRefusalOnWhenTheMemberRefusesWithinTheBody() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 chunk(client, snapshotHeader());
                 next.bytes(snapshotHeader().length);
                 next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
-                assertThat(client.head()).startsWith("HTTP/1.1 500 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 500 ");
                 assertThat(client.text(4)).isEqualTo("full");
             }
         }
@@ -162,9 +162,9 @@ class SnapshotIT extends RelayFixture {
     void shouldBeHeardToPassARefusalOnWhenTheWholeSnapshotDataIsWrittenFirst(boolean memberHangsUp) {
         byte[] piece = new byte[1 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 chunk(client, snapshotHeader());
                 next.bytes(snapshotHeader().length);
                 next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
@@ -175,12 +175,12 @@ class SnapshotIT extends RelayFixture {
                     chunk(client, piece);
                 }
                 client.send("0\n\n");
-                assertThat(client.head()).startsWith("HTTP/1.1 500 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 500 ");
                 assertThat(client.text(4)).isEqualTo("full");
             }
             client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(next.head()).startsWith("GET /version ");
+                assertThat(next.headers()).startsWith("GET /version ");
             }
         }
         await().untilAsserted(() -> assertThat(counts().types())
@@ -194,13 +194,13 @@ class SnapshotIT extends RelayFixture {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n");
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.send("HTTP/1.1 404 Not Found\nContent-Length: 4\n\nnone");
                 for (int i = 0; i < 64; i++) {
                     chunk(client, piece);
                 }
                 client.send("0\n\n");
-                assertThat(client.head()).startsWith("HTTP/1.1 404 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 404 ");
                 assertThat(client.text(4)).isEqualTo("none");
             }
         }
@@ -209,12 +209,12 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldNotAskForTheBodyWhenTheMemberRefusesTheHeaders() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD.replace("\n\n", "\nExpect: 100-continue\n\n"));
+            client.send(HEADERS.replace("\n\n", "\nExpect: 100-continue\n\n"));
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.send("HTTP/1.1 412 Precondition Failed\nContent-Length: 19\n\ncluster ID mismatch");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 412 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
             assertThat(client.text(19)).isEqualTo("cluster ID mismatch");
             assertThat(client.isHungUpOn()).isTrue();
         }
@@ -223,16 +223,16 @@ class SnapshotIT extends RelayFixture {
     @Test
     void shouldAskForTheBodyOnlyWhenTheMemberWantsIt() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD.replace("\n\n", "\nExpect: 100-continue\n\n"));
+            client.send(HEADERS.replace("\n\n", "\nExpect: 100-continue\n\n"));
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 next.send("HTTP/1.1 100 Continue\n\n");
-                assertThat(client.head()).startsWith("HTTP/1.1 100 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 100 ");
                 chunk(client, snapshotHeader()).send("0\n\n");
                 assertThat(next.chunks()).isEqualTo(snapshotHeader());
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             }
-            assertThat(client.head()).startsWith("HTTP/1.1 204 ");
+            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
     }
 
@@ -240,24 +240,24 @@ class SnapshotIT extends RelayFixture {
     void shouldHangUpWhenTheMemberIsGone() {
         origin.close();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             assertThat(client.isHungUpOn()).isTrue();
         }
     }
 
     @Test
-    void shouldAnswerAndNotHandOnASnapshotForAnotherMember() {
+    void shouldRespondAndNotHandOnASnapshotForAnotherMember() {
         byte[] message = MESSAGE.toBuilder().setTo(Relays.C.value()).build().toByteArray();
-        byte[] head = ByteBuffer.allocate(Long.BYTES + message.length)
+        byte[] header = ByteBuffer.allocate(Long.BYTES + message.length)
                 .putLong(message.length)
                 .put(message)
                 .array();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
-                chunk(client, head);
-                assertThat(client.head()).startsWith("HTTP/1.1 412 ");
+                next.headers();
+                chunk(client, header);
+                assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
                 assertThat(client.text(18)).isEqualTo("to field mismatch\n");
                 assertThat(next.rest()).isEmpty();
             }
@@ -272,9 +272,9 @@ class SnapshotIT extends RelayFixture {
         byte[] toC = MESSAGE.toBuilder().setTo(Relays.C.value()).build().toByteArray();
         byte[] piece = new byte[1 << 20];
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD);
+            client.send(HEADERS);
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 chunk(
                         client,
                         ByteBuffer.allocate(Long.BYTES).putLong(toC.length).array());
@@ -283,7 +283,7 @@ class SnapshotIT extends RelayFixture {
                     chunk(client, piece);
                 }
                 client.send("0\n\n");
-                assertThat(client.head()).startsWith("HTTP/1.1 412 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
                 assertThat(client.text(18)).isEqualTo("to field mismatch\n");
             }
         }
@@ -294,12 +294,12 @@ class SnapshotIT extends RelayFixture {
     @ValueSource(strings = {"000001000000000005", "ffffffffffffffff05", "0000000000000001ff", "000000000000000208"})
     void shouldCountADecodeErrorAndNotHandOnASnapshotWhoseMessageCannotBeRead(String hex) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEAD.replace("Transfer-Encoding: chunked", "Content-Length: 9"));
+            client.send(HEADERS.replace("Transfer-Encoding: chunked", "Content-Length: 9"));
             try (RawConnection next = origin.accept()) {
-                next.head();
+                next.headers();
                 client.send(HexFormat.of().parseHex(hex));
 
-                assertThat(client.head()).startsWith("HTTP/1.1 400 ");
+                assertThat(client.headers()).startsWith("HTTP/1.1 400 ");
                 assertThat(client.text(31)).isEqualTo("failed to decode raft message (");
                 assertThat(next.rest()).doesNotContain("\5");
             }
@@ -312,11 +312,11 @@ class SnapshotIT extends RelayFixture {
         List<RawConnection> held = new ArrayList<>();
         try {
             for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
-                held.add(RawConnection.to(frontend).send(HEAD));
+                held.add(RawConnection.to(frontend).send(HEADERS));
                 held.add(origin.accept());
             }
             try (RawConnection client = RawConnection.to(frontend)) {
-                assertThat(client.send(HEAD).head()).startsWith("HTTP/1.1 503 ");
+                assertThat(client.send(HEADERS).headers()).startsWith("HTTP/1.1 503 ");
                 assertThat(client.text(18)).isEqualTo("too many snapshots");
             }
         } finally {

@@ -69,12 +69,12 @@ class StreamLoopIT {
         return ((UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getOpenFileDescriptorCount();
     }
 
-    /** Asks for a's stream to b, as b does, and gives up the former request if it has not been answered. */
+    /** Asks for a's stream to b, as b does, and gives up the former request if it has no response yet. */
     private String ask(String lane) {
         try (RawConnection client = RawConnection.to(frontendOfOne)) {
             client.send("GET /raft/stream/" + lane + "/b HTTP/1.1\nHost: a\nX-Server-From: b\nX-Server-Version: 3.6.0\n"
                     + "X-Min-Cluster-Version: 3.0.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a\n\n");
-            return client.head().lines().findFirst().orElseThrow();
+            return client.headers().lines().findFirst().orElseThrow();
         }
     }
 

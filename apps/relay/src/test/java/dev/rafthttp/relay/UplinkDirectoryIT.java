@@ -76,7 +76,7 @@ class UplinkDirectoryIT {
     private String announce(MemberId member, URI uplink) {
         try (RawConnection forger = RawConnection.to(uplinkOfA)) {
             return forger.send("POST /raft/relays?member=" + member + "&uplink=" + uplink + " HTTP/1.0\n\n")
-                    .head();
+                    .headers();
         }
     }
 
@@ -117,7 +117,7 @@ class UplinkDirectoryIT {
         assertThat(announce(C, uplinkOfB)).contains(" 200 ");
         ofA.awaitUnrouted(C, "the relay there is beside member b");
         announce(C, a.url());
-        ofA.awaitUnrouted(C, "it answered 404");
+        ofA.awaitUnrouted(C, "it responded with 404");
         assertThat(announce(C, URI.create("file:/etc/passwd"))).contains(" 400 ");
 
         try (LogLines log = LogLines.of(UplinkDirectory.class)) {

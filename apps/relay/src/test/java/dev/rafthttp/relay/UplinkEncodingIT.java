@@ -67,7 +67,7 @@ class UplinkEncodingIT {
         relay(B, uplinkOfB, otherRelay.url(), Relays.freeUrl(), new PeerEncoding(checksums, Optional.empty()));
 
         keep(RawConnection.to(frontendOfA))
-                .send(Relays.headOfB("POST /raft", POST.length))
+                .send(Relays.headersOfB("POST /raft", POST.length))
                 .send(POST);
 
         RawConnection next = keep(otherRelay.accept());
@@ -75,7 +75,7 @@ class UplinkEncodingIT {
         while (next.beginsWith("POST /raft/stream/")) {
             next = keep(otherRelay.accept());
         }
-        assertThat(next.head()
+        assertThat(next.headers()
                         .lines()
                         .filter(line -> line.startsWith("Content-Digest"))
                         .toList())
@@ -87,14 +87,14 @@ class UplinkEncodingIT {
     void shouldRefuseAndCountAPostBeforeAnythingSeesItWhenItWasAltered() {
         ScriptedOrigin member = keep(new ScriptedOrigin());
         RelayOptions besideA = relay(A, uplinkOfA, member.url(), uplinkOfB, PeerEncoding.DEFAULT);
-        String head = Relays.headOfB("POST /raft", POST.length).replace("\n\n", "\n" + DIGEST + "\n\n");
+        String headers = Relays.headersOfB("POST /raft", POST.length).replace("\n\n", "\n" + DIGEST + "\n\n");
         byte[] altered = POST.clone();
         // Another type, and still a valid message.
         altered[1] ^= 1;
 
-        RawConnection refused = keep(RawConnection.to(uplinkOfA)).send(head).send(altered);
+        RawConnection refused = keep(RawConnection.to(uplinkOfA)).send(headers).send(altered);
 
-        assertThat(refused.head()).startsWith("HTTP/1.1 400 ");
+        assertThat(refused.headers()).startsWith("HTTP/1.1 400 ");
         assertThat(refused.beginsWith("checksum mismatch")).isTrue();
         assertThat(tapped).isEmpty();
         assertThat(Relays.encoding(besideA, A, "pipeline")
@@ -102,10 +102,10 @@ class UplinkEncodingIT {
                         .getAsLong())
                 .isOne();
 
-        keep(RawConnection.to(uplinkOfA)).send(head).send(POST);
+        keep(RawConnection.to(uplinkOfA)).send(headers).send(POST);
 
         RawConnection next = keep(member.accept());
-        assertThat(next.head()).doesNotContainIgnoringCase("digest");
+        assertThat(next.headers()).doesNotContainIgnoringCase("digest");
         assertThat(next.bytes(POST.length)).isEqualTo(POST);
     }
 

@@ -76,7 +76,7 @@ class UplinkProxyIT {
                         .extracting(Message::getCommit)
                         .isEqualTo(LongStream.range(0, sent).boxed().toList()));
         try (RawConnection forwarded = RawConnection.to(frontendOfB)) {
-            assertThat(forwarded.send("GET /version HTTP/1.0\n\n").head()).contains(" 200 ");
+            assertThat(forwarded.send("GET /version HTTP/1.0\n\n").headers()).contains(" 200 ");
         }
         assertThat(proxy.targets()).containsExactlyInAnyOrder(uplinkOfA.getAuthority(), uplinkOfB.getAuthority());
     }

@@ -138,7 +138,7 @@ class UploadIT {
     private RawConnection post(byte[] body, int bytes) {
         RawConnection b = RawConnection.to(frontendOfA);
         running.add(0, b);
-        return b.send(Relays.headOfB("POST /raft/snapshot", body.length)).send(Arrays.copyOf(body, bytes));
+        return b.send(Relays.headersOfB("POST /raft/snapshot", body.length)).send(Arrays.copyOf(body, bytes));
     }
 
     private RawConnection post() {
@@ -200,7 +200,7 @@ class UploadIT {
         Relay second = start(besideA);
         b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
 
-        assertThat(b.head()).startsWith("HTTP/1.1 204 ").contains("X-Etcd-Cluster-ID: cafe");
+        assertThat(b.headers()).startsWith("HTTP/1.1 204 ").contains("X-Etcd-Cluster-ID: cafe");
         assertThat(posted).containsExactly(BODY);
         assertThat(tappedAtA).containsExactly(MESSAGE);
         assertThat(awaitEvent(besideB, "snapshot-ended")).contains("\"succeeded\":true");
@@ -220,7 +220,7 @@ class UploadIT {
         start(beside(A, uplinkOfA, zstd, targetOfA));
         start(sender);
 
-        assertThat(post(body, body.length).head()).startsWith("HTTP/1.1 204 ");
+        assertThat(post(body, body.length).headers()).startsWith("HTTP/1.1 204 ");
 
         assertThat(posted).containsExactly(body);
         JsonObject encoding = Relays.encoding(sender, B, "pipeline");
@@ -237,7 +237,7 @@ class UploadIT {
         awaitUnderWay(besideA, "from");
         b.send(Arrays.copyOfRange(BODY, HALF, BODY.length));
 
-        assertThat(b.head()).startsWith("HTTP/1.1 204 ");
+        assertThat(b.headers()).startsWith("HTTP/1.1 204 ");
         assertThat(posted).containsExactly(BODY);
         assertThat(besideA.stateDir().resolve("snapshots")).doesNotExist();
         await().until(() -> underWay(besideA).isEmpty());
@@ -259,7 +259,7 @@ class UploadIT {
         Relay sender = start(besideB);
         RawConnection b = post();
 
-        assertThat(b.head()).startsWith("HTTP/1.1 " + seen + " ");
+        assertThat(b.headers()).startsWith("HTTP/1.1 " + seen + " ");
         b.endOutput();
         assertThat(b.rest()).contains(text);
         awaitCounts(sender, 0, Map.of("refused", 1L));
@@ -272,7 +272,7 @@ class UploadIT {
         start(beside(A, uplinkOfA, LIMITS.withSnapshotBytes(1 << 20), targetOfA));
         start(besideB);
 
-        assertThat(post().head()).startsWith("HTTP/1.1 507 ");
+        assertThat(post().headers()).startsWith("HTTP/1.1 507 ");
         assertThat(posted).isEmpty();
     }
 
@@ -302,7 +302,7 @@ class UploadIT {
         Relay sender = start(besideB);
 
         assertThat(post(body(MESSAGE.toBuilder().setTo(Relays.C.value()).build()), 100)
-                        .head())
+                        .headers())
                 .startsWith("HTTP/1.1 412 ");
         awaitCounts(sender, 0, Map.of("to_mismatch", 1L));
     }
@@ -337,7 +337,7 @@ class UploadIT {
                 JsonParser.parseString("{\"rules\":[{\"action\":\"drop\"}]}").getAsJsonObject());
         start(besideB);
 
-        assertThat(post().head()).startsWith("HTTP/1.1 500 ");
+        assertThat(post().headers()).startsWith("HTTP/1.1 500 ");
         assertThat(posted).isEmpty();
     }
 
@@ -347,7 +347,7 @@ class UploadIT {
         start(beside(B, Relays.freeUrl(), LIMITS, itself));
         RawConnection b = post();
 
-        assertThat(b.head()).startsWith("HTTP/1.1 502 ");
+        assertThat(b.headers()).startsWith("HTTP/1.1 502 ");
         b.endOutput();
         assertThat(b.rest()).contains("508", "the relay's next hop is the relay itself");
     }
@@ -374,7 +374,7 @@ class UploadIT {
         try (RawConnection api = RawConnection.to(besideB.listenNode())) {
             api.send("PUT /v1/snapshot-rate HTTP/1.0\nContent-Type: application/json\nContent-Length: " + rate.length()
                     + "\n\n" + rate);
-            assertThat(api.head()).contains(" 200 ");
+            assertThat(api.headers()).contains(" 200 ");
         }
         assertThat(get(besideB, "/v1/snapshot-rate")).contains("50000");
     }

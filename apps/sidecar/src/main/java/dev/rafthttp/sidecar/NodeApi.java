@@ -30,7 +30,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Takes the node's requests, and passes each on to the object that answers it, according to its path. */
+/** Takes the node's requests, and passes each on to the object that handles it, according to its path. */
 public final class NodeApi extends Handler.Wrapper {
     private final Outgoing outgoing;
     private final NodeLink link;
@@ -115,7 +115,7 @@ public final class NodeApi extends Handler.Wrapper {
     }
 
     /**
-     * Answers whether a node is attached. Nothing else can be missing, because the sidecar listens for peers before it
+     * Reports whether a node is attached. Nothing else can be missing, because the sidecar listens for peers before it
      * opens this API.
      */
     private void ready(Request request, Response response, Callback callback) {

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 
 /**
- * Stands for the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
+ * Represents the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
  * thread.
  */
 public final class NodeCallback implements GroupCallback {

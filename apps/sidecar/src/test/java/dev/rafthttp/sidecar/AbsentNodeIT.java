@@ -90,12 +90,12 @@ class AbsentNodeIT extends SidecarFixture {
         Socket socket = new Socket(peerB.getHost(), peerB.getPort());
         running.add(0, socket);
         socket.setSoTimeout((int) LIMIT.toMillis());
-        String head = "POST " + path + " HTTP/1.1\r\nHost: b\r\n" + Protocol.SERVER_FROM + ": " + peer(from) + "\r\n"
+        String headers = "POST " + path + " HTTP/1.1\r\nHost: b\r\n" + Protocol.SERVER_FROM + ": " + peer(from) + "\r\n"
                 + Protocol.RAFT_TO + ": b\r\n" + Protocol.CLUSTER_ID + ": cafe\r\n" + Protocol.SERVER_VERSION
                 + ": 3.6.0\r\n" + Protocol.MIN_CLUSTER_VERSION + ": 3.0.0\r\nContent-Type: " + Protocol.PROTOBUF
                 + "\r\n" + framing + "\r\n\r\n";
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.writeBytes(head.getBytes(StandardCharsets.US_ASCII));
+        all.writeBytes(headers.getBytes(StandardCharsets.US_ASCII));
         all.writeBytes(body);
         socket.getOutputStream().write(all.toByteArray());
         return socket;

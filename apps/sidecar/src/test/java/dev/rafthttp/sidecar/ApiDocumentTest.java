@@ -164,7 +164,7 @@ class ApiDocumentTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerAsTheDocumentSays() throws Exception {
+    void shouldRespondAsTheDocumentSays() throws Exception {
         aWithExperiments();
         b(Optional.empty());
         awaitStreams();

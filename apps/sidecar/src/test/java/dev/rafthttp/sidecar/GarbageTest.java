@@ -18,7 +18,7 @@ class GarbageTest extends SidecarFixture {
 
     /** The client writes until it has the response, however long that takes, so the body never ends. */
     @Test
-    void shouldAnswerABodyOfZeroesAtItsFirstFrameAndLiveOn() throws Exception {
+    void shouldRespondToABodyOfZeroesAtItsFirstFrameAndLiveOn() throws Exception {
         a();
 
         try (Socket client = new Socket(nodeA.getHost(), nodeA.getPort())) {
@@ -67,7 +67,7 @@ class GarbageTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerEveryKindOfGarbage() throws Exception {
+    void shouldRespondToEveryKindOfGarbage() throws Exception {
         a();
         Random random = new Random(20261125);
         for (int i = 0; i < 200; i++) {

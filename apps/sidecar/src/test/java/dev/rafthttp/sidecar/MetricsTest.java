@@ -105,7 +105,7 @@ class MetricsTest extends SidecarFixture {
 
     /** Provokes whatever has a metric, so that each is exported. */
     @Test
-    void shouldExportWhatThePageLists() throws Exception {
+    void shouldExportWhatTheDocumentLists() throws Exception {
         a();
         start(Sidecars.withLimits(
                 Sidecars.options(

@@ -67,7 +67,7 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerHeadWithTheHeadersOfGetAndNotReadMessages() throws Exception {
+    void shouldRespondToHeadWithTheHeadersOfGetAndNotReadMessages() throws Exception {
         a();
         for (String path : List.of("/v1/messages", "/v1/events", "/v1/tap", "/v1/peers", "/v1/peers/b", "/v1/status")) {
             HttpResponse<String> response = ask("HEAD", path, new byte[0]);
@@ -157,7 +157,7 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerConditionsAndRangesWithoutABodyThatIsNotThere() throws Exception {
+    void shouldRespondToConditionsAndRangesWithoutABodyThatIsNotThere() throws Exception {
         a();
         Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
         Files.write(snapshotData, new byte[100]);
@@ -198,7 +198,7 @@ class NodeHttpTest extends SidecarFixture {
 
     /** A client that has no token may also be one that writes all before it reads. */
     @Test
-    void shouldAnswerAClientThatWritesAllBeforeItReadsAPutThatIsTooLarge() throws Exception {
+    void shouldRespondToAClientThatWritesAllBeforeItReadsAPutThatIsTooLarge() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
             client.setSoTimeout((int) LIMIT.toMillis());

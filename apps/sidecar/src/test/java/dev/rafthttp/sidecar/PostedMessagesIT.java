@@ -237,7 +237,7 @@ class PostedMessagesIT extends SidecarFixture {
 
     /** The response must not be lost with the connection, however long the client writes before it reads. */
     @Test
-    void shouldAnswerAClientThatWritesAllBeforeItReads() throws Exception {
+    void shouldRespondToAClientThatWritesAllBeforeItReads() throws Exception {
         a();
         try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
             client.setSoTimeout((int) LIMIT.toMillis());

@@ -83,7 +83,7 @@ class SidecarClientIT extends SidecarFixture {
         assertThat(b.deleteSnapshot(7, 1200)).isFalse();
         assertThatThrownBy(() -> b.readSnapshot(7, 1200))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("it answered 404")
+                .hasMessageContaining("it responded with 404")
                 .hasMessageContaining("7-1200");
     }
 
@@ -102,8 +102,8 @@ class SidecarClientIT extends SidecarFixture {
             assertThat(received.readAllBytes()).isEqualTo(snapshotData);
         }
         assertThatThrownBy(() -> a.sendSnapshotFile(snapshot(Sidecars.B), "../token"))
-                .hasMessageContaining("it answered 400");
-        assertThatThrownBy(() -> a.setSnapshotRate(1)).hasMessageContaining("it answered 400");
+                .hasMessageContaining("it responded with 400");
+        assertThatThrownBy(() -> a.setSnapshotRate(1)).hasMessageContaining("it responded with 400");
         assertThat(json(get(nodeA.resolve("/v1/snapshot-rate")))
                         .get("bytesPerSecond")
                         .getAsLong())
@@ -114,7 +114,7 @@ class SidecarClientIT extends SidecarFixture {
     void shouldSayWhyAndTellOfNoEndWhenASnapshotIsToNobody() {
         assertThatThrownBy(() -> a.sendSnapshot(snapshot(MemberId.parse("c")), new ByteArrayInputStream(snapshotData)))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("it answered 404")
+                .hasMessageContaining("it responded with 404")
                 .hasMessageContaining("unknown_peer");
         assertThat(raftA.snapshots()).isEmpty();
     }

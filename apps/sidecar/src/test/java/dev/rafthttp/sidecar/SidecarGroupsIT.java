@@ -72,7 +72,7 @@ class SidecarGroupsIT extends SidecarFixture {
                         .getAsBoolean());
     }
 
-    /** Written out, as the author of a node would from the page. */
+    /** Written out, as the author of a node would from the documentation. */
     private static byte[] frame(long group, Message message) {
         return join(
                 utf8("ENVELOPE"),

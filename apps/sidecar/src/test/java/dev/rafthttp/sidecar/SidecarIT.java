@@ -278,7 +278,7 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNotBeReadyBeforeTheCallbackAnswers() throws Exception {
+    void shouldNotBeReadyBeforeTheCallbackResponds() throws Exception {
         URI callback = Sidecars.freeUrl();
         b(Optional.of(callback.resolve("/take")));
         assertThat(get(nodeB.resolve("/readyz")).statusCode()).isEqualTo(503);

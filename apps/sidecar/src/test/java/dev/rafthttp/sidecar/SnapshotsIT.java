@@ -187,10 +187,10 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     /** Sends a request to the sidecar of a, and no more after it; the whole response. */
-    private String raw(String head, byte[] body) throws IOException {
+    private String raw(String headers, byte[] body) throws IOException {
         try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
             socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
-            socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
             socket.getOutputStream().write(body);
             socket.shutdownOutput();
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -258,7 +258,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerARangeOfSeveralWithTheWhole() throws Exception {
+    void shouldRespondToARangeOfSeveralWithTheWhole() throws Exception {
         a();
         b(Optional.empty());
         DataInputStream in = read();
@@ -358,9 +358,9 @@ class SnapshotsIT extends SidecarFixture {
         Socket socket = new Socket(nodeA.getHost(), nodeA.getPort());
         socket.setSoTimeout(Math.toIntExact(LIMIT.toMillis()));
         byte[] frame = Sidecars.frame(snapshot(index));
-        String head = "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
+        String headers = "POST /v1/snapshots HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
                 + (frame.length + snapshotData.length) + "\r\n\r\n";
-        socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+        socket.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
         socket.getOutputStream().write(frame);
         assertThat(tap.readLine()).contains("MsgSnap");
         return socket;
@@ -404,7 +404,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldAnswerEarlyAndBeginAgainFromTheSpoolWhenThePeerLosesWhatItHad() throws Exception {
+    void shouldRespondEarlyAndBeginAgainFromTheSpoolWhenThePeerLosesWhatItHad() throws Exception {
         a();
         Sidecar first = b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));

@@ -55,7 +55,7 @@ class StalledClientsTest extends SidecarFixture {
         }
     }
 
-    private static byte[] head(String method, String path, String more) {
+    private static byte[] headers(String method, String path, String more) {
         return ascii(method + " " + path + " HTTP/1.1\r\nHost: localhost\r\n" + more + "\r\n");
     }
 
@@ -96,11 +96,11 @@ class StalledClientsTest extends SidecarFixture {
         byte[] frame = snapshotFrame();
         String json = "Content-Type: application/json\r\nContent-Length: 1000\r\n";
 
-        stall(CLIENTS, head("POST", "/v1/snapshots", OCTETS));
-        stall(CLIENTS, head("POST", "/v1/snapshots", OCTETS), Arrays.copyOf(frame, 9));
-        stall(CLIENTS, head("POST", "/v1/messages", OCTETS), new byte[] {0, 0});
-        stall(CLIENTS, head("POST", "/v1/messages", json), ascii("{"));
-        stall(CLIENTS, head("PUT", "/v1/peers/d", json), ascii("{"));
+        stall(CLIENTS, headers("POST", "/v1/snapshots", OCTETS));
+        stall(CLIENTS, headers("POST", "/v1/snapshots", OCTETS), Arrays.copyOf(frame, 9));
+        stall(CLIENTS, headers("POST", "/v1/messages", OCTETS), new byte[] {0, 0});
+        stall(CLIENTS, headers("POST", "/v1/messages", json), ascii("{"));
+        stall(CLIENTS, headers("PUT", "/v1/peers/d", json), ascii("{"));
 
         assertServed();
     }
@@ -124,7 +124,7 @@ class StalledClientsTest extends SidecarFixture {
     void shouldSayAtOnceThatItIsNotSentWhenThePeerIsAwayAndTheSnapshotDataDoesNotCome() throws Exception {
         a();
 
-        stall(1, head("POST", "/v1/snapshots", OCTETS), snapshotFrame(), new byte[10]);
+        stall(1, headers("POST", "/v1/snapshots", OCTETS), snapshotFrame(), new byte[10]);
 
         Socket client = clients.get(0);
         client.setSoTimeout((int) LIMIT.toMillis());
@@ -140,9 +140,9 @@ class StalledClientsTest extends SidecarFixture {
         a();
         b(Optional.empty());
         awaitStreams();
-        byte[] head = head("POST", "/v1/snapshots", OCTETS);
+        byte[] headers = headers("POST", "/v1/snapshots", OCTETS);
 
-        stall(CLIENTS, head, snapshotFrame(), new byte[10]);
+        stall(CLIENTS, headers, snapshotFrame(), new byte[10]);
 
         assertServed();
         await().atMost(PATIENCE)
@@ -177,10 +177,10 @@ class StalledClientsTest extends SidecarFixture {
             sparse.setLength(64L << 20);
         }
 
-        stall(CLIENTS, head("GET", "/v1/snapshots/1-9", ""));
-        stall(CLIENTS, head("GET", "/v1/messages", ""));
-        stall(CLIENTS, head("GET", "/v1/events", "Last-Event-ID: 1a-1\r\n"));
-        stall(CLIENTS, head("GET", "/v1/tap", ""));
+        stall(CLIENTS, headers("GET", "/v1/snapshots/1-9", ""));
+        stall(CLIENTS, headers("GET", "/v1/messages", ""));
+        stall(CLIENTS, headers("GET", "/v1/events", "Last-Event-ID: 1a-1\r\n"));
+        stall(CLIENTS, headers("GET", "/v1/tap", ""));
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(json(get(nodeA.resolve("/v1/status")))
                                 .getAsJsonObject("node")

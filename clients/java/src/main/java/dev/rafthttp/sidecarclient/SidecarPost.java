@@ -72,7 +72,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     @Override
     public void onSuccess(Response response) {
         outcome.complete(new Outcome(response.getStatus(), String.valueOf(getContentAsString())));
-        ended(new IOException("it answered " + response.getStatus()));
+        ended(new IOException("it responded with " + response.getStatus()));
     }
 
     @Override

@@ -24,7 +24,7 @@ public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> ac
     }
 
     /**
-     * Reads what {@code GET /v1/status} answers.
+     * Reads what {@code GET /v1/status} returns.
      *
      * @throws IOException if it is not such a status
      */

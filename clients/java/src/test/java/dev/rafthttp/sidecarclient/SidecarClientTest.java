@@ -185,7 +185,7 @@ class SidecarClientTest {
             assertThat(log.texts())
                     .anySatisfy(line -> assertThat(line)
                             .contains("messages to " + tcp)
-                            .contains("it answered 400")
+                            .contains("it responded with 400")
                             .contains("offset 7 has from 5"));
         }
     }
@@ -375,7 +375,7 @@ class SidecarClientTest {
                     .untilAsserted(() -> assertThat(log.texts())
                             .hasSize(3)
                             .allSatisfy(line ->
-                                    assertThat(line).contains("not connected").contains("it answered 503")));
+                                    assertThat(line).contains("not connected").contains("it responded with 503")));
 
             sidecar.status = 200;
             await().atMost(LIMIT)

@@ -69,7 +69,7 @@ class SidecarSnapshotsTest {
 
         assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless()))
                 .isInstanceOf(IOException.class)
-                .hasMessage("it answered " + status + ": {\"error\":\"as the test says\"}");
+                .hasMessage("it responded with " + status + ": {\"error\":\"as the test says\"}");
         assertThat(snapshots.takeLost()).as("nothing will be told of it").isEmpty();
     }
 

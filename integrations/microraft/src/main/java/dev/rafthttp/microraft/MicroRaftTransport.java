@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends for MicroRaft: converts its messages into raftpb's, and sends them. For one Raft node, which calls it on its thread.
  *
- * <p>A message that cannot be converted or sent is dropped, and an error is logged. MicroRaft repeats messages that are
- * not answered.
+ * <p>A message that cannot be converted or sent is dropped, and an error is logged. MicroRaft repeats messages that get
+ * no response.
  */
 public final class MicroRaftTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftTransport.class);

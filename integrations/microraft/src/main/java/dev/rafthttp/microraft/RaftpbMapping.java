@@ -20,7 +20,7 @@ import java.io.IOException;
  * <caption>the mapping</caption>
  * <tr><th>MicroRaft</th><th>raftpb</th></tr>
  * <tr><td>AppendEntriesRequest</td><td>MsgApp: index and logTerm of the previous entry, entries, commit. Without
- * entries it becomes MsgHeartbeat, which is urgent. It may overtake a MsgApp: MicroRaft answers by the state of the
+ * entries it becomes MsgHeartbeat, which is urgent. It may overtake a MsgApp: MicroRaft responds according to the state of the
  * log, not by the order of requests</td></tr>
  * <tr><td>AppendEntriesSuccessResponse</td><td>MsgAppResp: index of the last entry that was taken</td></tr>
  * <tr><td>AppendEntriesFailureResponse</td><td>MsgAppResp: reject; rejectHint is the next expected index.

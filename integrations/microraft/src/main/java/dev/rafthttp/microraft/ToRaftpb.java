@@ -30,7 +30,8 @@ import java.util.stream.Stream;
 
 /** Converts MicroRaft's messages into raftpb's, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
-    // WIRE: with this context, etcd marks a MsgVote of a leadership transfer. Members answer it even while there is a
+    // WIRE: with this context, etcd marks a MsgVote of a leadership transfer. Members respond to it even while there is
+    // a
     // leader.
     static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 

@@ -49,7 +49,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldGiveTheLeaderAllAnswersAtOnceWhenAFollowerLacksEntries() throws Exception {
+    void shouldGiveTheLeaderAllResponsesAtOnceWhenAFollowerLacksEntries() throws Exception {
         AppendEntriesFailureResponse rejection = (AppendEntriesFailureResponse) random.appendFailure(30);
         Message message = mapping.write(new MemberEndpoint(ONE), rejection);
         term = rejection.getTerm();

@@ -130,7 +130,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldSendMsgAppRespWhenAnyRequestOfALeaderIsAnswered() {
+    void shouldSendMsgAppRespWhenAnyRequestOfALeaderGetsAResponse() {
         for (Class<? extends RaftMessage> response : List.of(
                 AppendEntriesSuccessResponse.class,
                 AppendEntriesFailureResponse.class,

@@ -219,7 +219,7 @@ final class ModelMember {
             return;
         }
         if (message.getType() == MessageType.MsgPreVote) {
-            answerPreVote(message);
+            handlePreVote(message);
             return;
         }
         boolean isGrantedPreVote = message.getType() == MessageType.MsgPreVoteResp && !message.getReject();
@@ -242,7 +242,7 @@ final class ModelMember {
                     countVotes();
                 }
             }
-            case MsgVote -> answerVote(message);
+            case MsgVote -> handleVote(message);
             case MsgVoteResp -> {
                 if (role == Role.CANDIDATE && !message.getReject()) {
                     granted.add(message.getFrom());
@@ -278,7 +278,7 @@ final class ModelMember {
                 || (candidate.getLogTerm() == lastTerm && candidate.getIndex() >= log.last());
     }
 
-    private void answerPreVote(Message request) {
+    private void handlePreVote(Message request) {
         boolean isGranted = request.getTerm() > term
                 && isUpToDate(request)
                 && role != Role.LEADER
@@ -288,7 +288,7 @@ final class ModelMember {
                 .setReject(!isGranted));
     }
 
-    private void answerVote(Message request) {
+    private void handleVote(Message request) {
         boolean isFree = vote == 0 || vote == request.getFrom() || model.has(Mutation.DOUBLE_VOTE);
         boolean isGranted = isFree && isUpToDate(request);
         if (isGranted) {

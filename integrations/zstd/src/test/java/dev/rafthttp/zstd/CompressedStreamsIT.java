@@ -89,8 +89,8 @@ class CompressedStreamsIT {
         ServletContextHandler context = new ServletContextHandler();
         Member two = new Member(2, builder -> builder.compression(zstd), transport -> transport.mountOn(context));
         members.add(two);
-        Server front = new Server(new InetSocketAddress("127.0.0.1", 0));
-        front.setHandler(new Handler.Wrapper(context) {
+        Server frontend = new Server(new InetSocketAddress("127.0.0.1", 0));
+        frontend.setHandler(new Handler.Wrapper(context) {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
                 if (!request.getHeaders().contains("Transfer-Encoding")) {
@@ -100,12 +100,12 @@ class CompressedStreamsIT {
                 return true;
             }
         });
-        front.start();
+        frontend.start();
         try {
             two.transport.addPeer(one.id, List.of(one.url()));
             one.transport.addPeer(
                     two.id,
-                    List.of(URI.create("http://127.0.0.1:" + front.getURI().getPort())));
+                    List.of(URI.create("http://127.0.0.1:" + frontend.getURI().getPort())));
             one.awaitStreamsTo(two);
 
             send(one, two);
@@ -119,7 +119,7 @@ class CompressedStreamsIT {
             });
         } finally {
             two.close();
-            front.stop();
+            frontend.stop();
         }
     }
 

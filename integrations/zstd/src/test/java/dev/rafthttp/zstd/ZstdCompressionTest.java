@@ -82,7 +82,7 @@ class ZstdCompressionTest {
     }
 
     @Test
-    void shouldLeaveRoomForThreeBlocksWithinFourMebibytesWhenBothEndsAreOpen() {
+    void shouldLeaveSpaceForThreeBlocksWithinFourMebibytesWhenBothEndsAreOpen() {
         assertThat(zstd.nativeBytes()).isBetween(3L << 20, (4L << 20) - 3 * (132 << 10));
     }
 
@@ -106,8 +106,8 @@ class ZstdCompressionTest {
         return output.flip();
     }
 
-    private ByteBuffer decompress(ByteBuffer input, int room) throws IOException {
-        ByteBuffer output = ByteBuffer.allocate(room);
+    private ByteBuffer decompress(ByteBuffer input, int capacity) throws IOException {
+        ByteBuffer output = ByteBuffer.allocate(capacity);
         decompressor.decompress(input, output);
         return output.flip();
     }

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one peer for its time at intervals, and so learns whether the peer answers, how fast, and how far its clock
+ * Asks one peer for its time at intervals, and so learns whether the peer responds, how fast, and how far its clock
  * differs; etcd's {@code addPeerToProber}. One probe at a time.
  */
 final class Prober {
@@ -57,7 +57,7 @@ final class Prober {
 
     private boolean lastHealthy = true;
 
-    /** Since when the peer had been active at the last probe that it answered. */
+    /** Since when the peer had been active at the last probe to which it responded. */
     private volatile Optional<Instant> provedSince = Optional.empty();
 
     /** Belongs to the timer. */
@@ -163,7 +163,7 @@ final class Prober {
                         && Refusal.isFromMember(environment.config().clusterId(), headers::get);
     }
 
-    /** @param theirs the peer's time; empty if the peer did not answer */
+    /** @param theirs the peer's time; empty if the peer did not respond */
     private void probed(URI url, long roundTripNanos, Optional<Instant> theirs) {
         if (closed) {
             return;
@@ -172,7 +172,7 @@ final class Prober {
         provedSince = healthy ? peer.activeSince() : Optional.empty();
         if (healthy != lastHealthy) {
             lastHealthy = healthy;
-            LOG.info("peer {} at {} {} probes", peer.id(), url, healthy ? "answers" : "does not answer");
+            LOG.info("peer {} at {} {} probes", peer.id(), url, healthy ? "responds to" : "does not respond to");
         }
         if (!healthy) {
             peer.probed(new ProbeStatus(false, 0, 0));
@@ -223,6 +223,7 @@ final class Prober {
 
     @Override
     public String toString() {
-        return "prober of peer " + peer.id() + (closed ? ", closed" : lastHealthy ? ", answered" : ", not answered");
+        return "prober of peer " + peer.id()
+                + (closed ? ", closed" : lastHealthy ? ", responding" : ", not responding");
     }
 }

@@ -65,7 +65,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     /** Belongs to the thread that reads. */
     private long bytesUntilRenewal;
 
-    /** Whether the peer has answered that it writes the stream. */
+    /** Whether the peer has responded that it writes the stream. */
     private volatile boolean granted;
 
     /** Whether the response is complete. The connection is then Jetty's again, and may carry another exchange. */
@@ -98,7 +98,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
                 // The receiver limits silence, and only while it is ready to read.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
-                .onResponseHeaders(this::answered)
+                .onResponseHeaders(this::onHeaders)
                 .onResponseContentSource(this::read));
     }
 
@@ -111,11 +111,11 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     public void dialTimedOut(long timeoutMillis) {
         if (!granted && !ended.get()) {
             close(new PeerUnreachableException(
-                    "peer " + peer.id() + " at " + url + " did not answer within " + timeoutMillis + " ms"));
+                    "peer " + peer.id() + " at " + url + " did not respond within " + timeoutMillis + " ms"));
         }
     }
 
-    private void answered(Response response) {
+    private void onHeaders(Response response) {
         // After a refusal the name must be looked up again. After a stream, its bytes count towards the key limit.
         AnyHostClient.closeAfter(response);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
@@ -173,7 +173,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         try {
             theirs = ClusterCheck.version(text);
         } catch (IllegalArgumentException e) {
-            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " answers with version \""
+            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " responds with version \""
                     + text + "\", which is not major.minor.patch");
         }
         ServerVersion minimum = environment.config().minClusterVersion();

@@ -90,7 +90,7 @@ final class PushStream implements DialledStream, StreamSink {
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(body)
                 .onRequestCommit(committed -> isSent = true)
-                .onResponseHeaders(this::answered)
+                .onResponseHeaders(this::onHeaders)
                 .onResponseContent((response, content) -> {
                     if (acknowledgements != null) {
                         read(acknowledgements, content);
@@ -134,7 +134,7 @@ final class PushStream implements DialledStream, StreamSink {
         return isSent && !hasMemberResponded;
     }
 
-    private void answered(Response response) {
+    private void onHeaders(Response response) {
         if (HttpStatus.isInterim(response.getStatus())) {
             return;
         }
@@ -182,7 +182,7 @@ final class PushStream implements DialledStream, StreamSink {
             }
             return;
         }
-        // If the peer has answered 100 Continue before, the exchange waits for the rest of our
+        // If the peer has responded with 100 Continue before, the exchange waits for the rest of our
         // body, which does not come.
         close(ResponseErrors.ofStream(cluster, peer.id(), url, response, refusal.toString()));
     }

@@ -70,7 +70,7 @@ final class ResponseErrors {
                         who + " has this member configured with the other dialect, and does not take its streams");
             case TOO_LARGE -> new FrameTooLargeException(who + " does not take a message of this size (413)");
             case UNREACHABLE ->
-                new PeerUnreachableException(who + " answered " + status + " \"" + shortened(text) + "\""
+                new PeerUnreachableException(who + " responded with " + status + " \"" + shortened(text) + "\""
                         + (Refusal.isFromMember(ours, headers::get) ? "" : " without the ID of cluster " + ours));
         };
     }

@@ -15,7 +15,7 @@ import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * The rest of a body whose request was answered before its end. It is read and discarded until the sender has sent it
+ * The rest of a body whose request got a response before its end. It is read and discarded until the sender has sent it
  * all, or has closed the connection, or the time is over. If a connection were closed with unread bytes, it would be
  * reset, and a client that writes its whole body before it reads would lose the response.
  *
@@ -50,7 +50,7 @@ public final class LingeringClose implements ContentReader.Sink {
 
     /**
      * Prepares a response that comes before the end of the body, if there is a body: the connection is closed after the
-     * answer.
+     * response.
      *
      * @param request the headers of the request
      * @param response the headers of the response, which has not been written
@@ -148,7 +148,7 @@ public final class LingeringClose implements ContentReader.Sink {
     @Override
     public boolean bytes(ByteBuffer arrived) throws IOException {
         if (isOver.get()) {
-            throw new IOException("the sender continues although it was answered");
+            throw new IOException("the sender continues although it got a response");
         }
         return true;
     }
@@ -172,6 +172,6 @@ public final class LingeringClose implements ContentReader.Sink {
 
     @Override
     public String toString() {
-        return "rest of an answered body" + (isOver.get() ? ", over" : "");
+        return "rest of a body after its response" + (isOver.get() ? ", over" : "");
     }
 }

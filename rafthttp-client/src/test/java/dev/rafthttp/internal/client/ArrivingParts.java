@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** A database whose parts arrive when a test says so. A read before that fails, as a thread would have to wait. */
+/** Snapshot data whose parts arrive when a test says so. A read before that fails, as a thread would have to wait. */
 final class ArrivingParts extends AsyncSnapshotData {
     // Guarded by this.
     private final Queue<byte[]> parts = new ArrayDeque<>();

@@ -16,14 +16,14 @@ record ChunkedBody(byte[] bytes, boolean isWhole, int largestChunk) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int largest = 0;
         while (true) {
-            String size = RequestHead.line(in);
+            String size = ReceivedHeaders.line(in);
             if (size == null) {
                 return new ChunkedBody(bytes.toByteArray(), false, largest);
             }
             int length = Integer.parseInt(size, 16);
             largest = Math.max(largest, length);
             byte[] data = in.readNBytes(length);
-            RequestHead.line(in);
+            ReceivedHeaders.line(in);
             if (length == 0 || data.length < length) {
                 return new ChunkedBody(bytes.toByteArray(), length == 0, largest);
             }

@@ -266,7 +266,7 @@ class ClientTlsTest {
 
             await().until(() -> other.open() == 0);
             assertThat(other.handshakes()).isEqualTo(hasSession ? 1 : 0);
-            assertThat(other.heads(ScriptedPeer.PROBE)).isEmpty();
+            assertThat(other.requests(ScriptedPeer.PROBE)).isEmpty();
         }
     }
 }

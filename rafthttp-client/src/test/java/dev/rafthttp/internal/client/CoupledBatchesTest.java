@@ -45,7 +45,7 @@ class CoupledBatchesTest {
 
     private void dial() {
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        await().until(() -> !peer.heads(BATCH_MESSAGE).isEmpty());
+        await().until(() -> !peer.requests(BATCH_MESSAGE).isEmpty());
     }
 
     private void closeStream() {
@@ -86,7 +86,7 @@ class CoupledBatchesTest {
 
     @Test
     void shouldTellOnceWhenTheDialIsGivenUpDuringItsFirstBatch() {
-        peer.on(BATCH_MESSAGE, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        peer.on(BATCH_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         dial();
 
         closeStream();

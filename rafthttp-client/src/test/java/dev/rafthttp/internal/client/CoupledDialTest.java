@@ -59,10 +59,10 @@ class CoupledDialTest {
     }
 
     private int dials() {
-        return peer.heads(PULL_MESSAGE).size() + peer.heads(PULL_MSGAPP).size();
+        return peer.requests(PULL_MESSAGE).size() + peer.requests(PULL_MSGAPP).size();
     }
 
-    private void answerMessageStream(String bytes) {
+    private void respondToMessageStream(String bytes) {
         peer.respond(PULL_MESSAGE, bytes);
     }
 
@@ -178,7 +178,7 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOfTheRefusalOnceAndDialNoMoreWhenItIsRefused() {
-        answerMessageStream(
+        respondToMessageStream(
                 "HTTP/1.1 412 Precondition Failed\r\nX-Etcd-Cluster-ID: dead\r\nContent-Length: 20\r\n\r\ncluster ID mismatch\n");
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
 
@@ -190,7 +190,7 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOfTheRemovalWhenThePeerSaysSo() {
-        answerMessageStream(
+        respondToMessageStream(
                 "HTTP/1.1 410 Gone\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nContent-Length: 15\r\n\r\nremoved member\n");
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
 
@@ -200,7 +200,7 @@ class CoupledDialTest {
 
     @Test
     void shouldDialAtOnceWhenItIsAskedToAfterARefusal() {
-        answerMessageStream("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+        respondToMessageStream("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
         for (int i = 1; i <= 5; i++) {
             int dials = i;
             manager.streams().dial(REMOTE, StreamType.MESSAGE);
@@ -212,8 +212,8 @@ class CoupledDialTest {
     }
 
     @Test
-    void shouldGiveUpTheDialWhenTheStreamIsClosedBeforeItIsAnswered() {
-        peer.on(PULL_MESSAGE, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+    void shouldGiveUpTheDialWhenTheStreamIsClosedBeforeItsResponse() {
+        peer.on(PULL_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         manager.streams().dial(REMOTE, StreamType.MESSAGE);
         await().until(() -> dials() == 1);
 

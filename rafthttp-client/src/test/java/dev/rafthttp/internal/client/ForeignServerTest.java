@@ -55,7 +55,7 @@ class ForeignServerTest extends DialFixture {
     }
 
     private void awaitDials(Dialect dialect, int count) {
-        await().until(() -> peer.heads(dialect == Dialect.PUSH ? STREAM_MESSAGE : PULL_MESSAGE)
+        await().until(() -> peer.requests(dialect == Dialect.PUSH ? STREAM_MESSAGE : PULL_MESSAGE)
                         .size()
                 >= count);
     }
@@ -87,12 +87,12 @@ class ForeignServerTest extends DialFixture {
         String accepted = "HTTP/1.1 200 OK\r\nX-Server-Version: 3.6.0\r\nTransfer-Encoding: chunked\r\n"
                 + (header.isEmpty() ? "" : header + "\r\n") + "\r\n";
         AtomicInteger written = new AtomicInteger();
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(ScriptedStream.CONTINUE + accepted));
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE + accepted));
             written.addAndGet(in.readAllBytes().length);
         });
-        peer.on(PULL_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(accepted));
+        peer.on(PULL_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(accepted));
             new ScriptedResponse(in, out)
                     .send(ScriptedResponse.frames(Lane.MESSAGE, List.of(Transports.fromPeer(heartbeat(1)))));
             in.transferTo(OutputStream.nullOutputStream());
@@ -119,9 +119,9 @@ class ForeignServerTest extends DialFixture {
     void shouldFailPostsAndSnapshotsWhenItResponds(int status, String cluster, String body) {
         String response = response(status, cluster, body);
         peer.respond(POST, response);
-        peer.on(SNAPSHOT, (head, in, out) -> {
+        peer.on(SNAPSHOT, (headers, in, out) -> {
             ChunkedBody.read(in);
-            out.write(RequestHead.ascii(response));
+            out.write(ReceivedHeaders.ascii(response));
         });
         start(config(), peer.url());
 
@@ -151,12 +151,12 @@ class ForeignServerTest extends DialFixture {
         // Open streams leave the refused request as the only user of the pool.
         peer.acceptStreams().writeStreams(Transports.LOCAL.toString());
         CompletableFuture<Integer> next = new CompletableFuture<>();
-        peer.on(request, (head, in, out) -> {
+        peer.on(request, (headers, in, out) -> {
             if (request.equals(SNAPSHOT)) {
                 ChunkedBody.read(in);
             }
-            head.readBody(in);
-            out.write(RequestHead.ascii(response(412, "dead", "cluster ID mismatch")));
+            headers.readBody(in);
+            out.write(ReceivedHeaders.ascii(response(412, "dead", "cluster ID mismatch")));
             try {
                 next.complete(in.read());
             } finally {

@@ -35,15 +35,16 @@ class HttpBatchesTest extends DialFixture {
 
         start(config(), peer.url());
 
-        await().until(() -> peer.heads(BATCH_MESSAGE).size() >= 3);
-        List<RequestHead> heads = peer.heads(BATCH_MESSAGE);
-        assertThat(heads.get(0).fields())
+        await().until(() -> peer.requests(BATCH_MESSAGE).size() >= 3);
+        List<ReceivedHeaders> requests = peer.requests(BATCH_MESSAGE);
+        assertThat(requests.get(0).fields())
                 .contains("X-Rafthttp-Position: first", "X-Rafthttp-Offset: 0", "Content-Length: 0", "X-Raft-To: b2");
-        assertThat(heads.get(2).all("X-Rafthttp-Offset")).isEqualTo(heads.get(1).all("Content-Length"));
-        assertThat(heads.get(2).all("X-Rafthttp-Position")).isEmpty();
-        assertThat(heads.get(2).all("X-Rafthttp-Stream"))
+        assertThat(requests.get(2).all("X-Rafthttp-Offset"))
+                .isEqualTo(requests.get(1).all("Content-Length"));
+        assertThat(requests.get(2).all("X-Rafthttp-Position")).isEmpty();
+        assertThat(requests.get(2).all("X-Rafthttp-Stream"))
                 .hasSize(1)
-                .isEqualTo(heads.get(0).all("X-Rafthttp-Stream"));
+                .isEqualTo(requests.get(0).all("X-Rafthttp-Stream"));
         assertThat(lane(manager, Lane.MESSAGE).batched()).isTrue();
         assertThat(lane(manager, Lane.MSGAPP).batched()).isFalse();
     }
@@ -55,8 +56,9 @@ class HttpBatchesTest extends DialFixture {
 
         start(config(), peer.url());
 
-        await().until(() -> peer.heads(BATCH_MESSAGE).size() >= 3);
-        assertThat(peer.heads(BATCH_MESSAGE)).allMatch(head -> head.fields().contains("X-Rafthttp-Position: first"));
+        await().until(() -> peer.requests(BATCH_MESSAGE).size() >= 3);
+        assertThat(peer.requests(BATCH_MESSAGE))
+                .allMatch(headers -> headers.fields().contains("X-Rafthttp-Position: first"));
     }
 
     @ParameterizedTest
@@ -65,14 +67,14 @@ class HttpBatchesTest extends DialFixture {
         String notFound = "HTTP/1.1 404 Not Found\r\n" + header + "Content-Length: 0\r\n\r\n";
         peer.respond(BATCH_MESSAGE, notFound).respond(ECHO, notFound);
         start(config(), peer.url());
-        await().until(() -> !peer.heads(BATCH_MESSAGE).isEmpty());
+        await().until(() -> !peer.requests(BATCH_MESSAGE).isEmpty());
 
         ScriptedStream stream = peer.acceptStream(Lane.MESSAGE).awaitStream(Lane.MESSAGE);
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
         manager.send(heartbeat(1));
 
         await().until(() -> stream.messages().equals(List.of(heartbeat(1))));
-        assertThat(log.warnings()).singleElement().asString().contains("answered 411");
-        assertThat(peer.heads(ECHO)).isEmpty();
+        assertThat(log.warnings()).singleElement().asString().contains("responded with 411");
+        assertThat(peer.requests(ECHO)).isEmpty();
     }
 }

@@ -52,16 +52,16 @@ class HttpPosterIT {
     /** Starts, and waits until both lanes have been refused and messages take the pipeline. */
     private void start(TransportConfig.Builder config, URI... urls) {
         manager = Transports.started(config, reports, urls);
-        await().until(() -> peer.heads(ScriptedPeer.STREAM_MSGAPP).size() >= 2
-                && peer.heads(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
+        await().until(() -> peer.requests(ScriptedPeer.STREAM_MSGAPP).size() >= 2
+                && peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
     }
 
     @Test
     void shouldPostTheMessageWhenNoStreamIsAttached() {
         List<Message> bodies = new CopyOnWriteArrayList<>();
-        peer.on(POST, (head, in, out) -> {
-            bodies.add(Message.parseFrom(head.readBody(in)));
-            out.write(RequestHead.ascii(NO_CONTENT));
+        peer.on(POST, (headers, in, out) -> {
+            bodies.add(Message.parseFrom(headers.readBody(in)));
+            out.write(ReceivedHeaders.ascii(NO_CONTENT));
         });
         start(config(), peer.url());
 
@@ -73,9 +73,9 @@ class HttpPosterIT {
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isZero();
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEmpty();
         assertThat(manager.activeSince(REMOTE)).isPresent();
-        assertThat(peer.heads(POST))
+        assertThat(peer.requests(POST))
                 .singleElement()
-                .satisfies(head -> assertThat(head.knownFields())
+                .satisfies(headers -> assertThat(headers.knownFields())
                         .containsExactlyInAnyOrder(
                                 "Host: 127.0.0.1:" + peer.url().getPort(),
                                 "Content-Type: application/protobuf",
@@ -91,15 +91,15 @@ class HttpPosterIT {
 
     @Test
     void shouldPostFourAtATimeAndKeep64AndDropTheRestWhenThePeerIsSlow() {
-        Semaphore mayAnswer = new Semaphore(0);
+        Semaphore mayRespond = new Semaphore(0);
         AtomicInteger inFlight = new AtomicInteger();
         AtomicInteger mostInFlight = new AtomicInteger();
-        peer.on(POST, (head, in, out) -> {
+        peer.on(POST, (headers, in, out) -> {
             mostInFlight.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
-            head.readBody(in);
-            mayAnswer.acquireUninterruptibly();
+            headers.readBody(in);
+            mayRespond.acquireUninterruptibly();
             inFlight.decrementAndGet();
-            out.write(RequestHead.ascii(NO_CONTENT));
+            out.write(ReceivedHeaders.ascii(NO_CONTENT));
         });
         start(config(), peer.url());
 
@@ -109,7 +109,7 @@ class HttpPosterIT {
         await().until(() -> inFlight.get() == 4);
         assertThat(lane(manager, Lane.PIPELINE).queuedMessages()).isEqualTo(64);
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.NO_ROUTE, 10L));
-        mayAnswer.release(4 + 64);
+        mayRespond.release(4 + 64);
         await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 4 + 64);
         assertThat(mostInFlight).hasValue(4);
         assertThat(reports.unreachable()).contains(REMOTE);
@@ -130,8 +130,8 @@ class HttpPosterIT {
 
     @Test
     void shouldCountInDoubtWhenNoResponseComes() {
-        peer.on(POST, (head, in, out) -> {
-            head.readBody(in);
+        peer.on(POST, (headers, in, out) -> {
+            headers.readBody(in);
             throw new SocketException("crash");
         });
         start(config(), peer.url());
@@ -161,8 +161,8 @@ class HttpPosterIT {
     @Test
     void shouldCountRefusedWhenThePeerDoesNotReadTheWholeBody() {
         Semaphore mayEnd = new Semaphore(0);
-        peer.on(POST, (head, in, out) -> {
-            out.write(RequestHead.ascii(
+        peer.on(POST, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(
                     "HTTP/1.1 413 Payload Too Large\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n"));
             mayEnd.acquireUninterruptibly();
             throw new SocketException("enough");
@@ -186,7 +186,7 @@ class HttpPosterIT {
                 "HTTP/1.1 307 Temporary Redirect\r\nLocation: http://127.0.0.1:9/raft\r\nContent-Length: 0\r\n\r\n",
                 "HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n",
             })
-    void shouldGoOnPostingWhenAnswersAreOdd(String response) {
+    void shouldGoOnPostingWhenResponsesAreOdd(String response) {
         peer.respond(POST, response);
         start(config(), peer.url());
 
@@ -201,7 +201,7 @@ class HttpPosterIT {
     void shouldPostToTheNextUrlWhenOneFails() {
         peer.respond(POST, NO_CONTENT);
         manager = Transports.started(config(), reports, NOWHERE, peer.url());
-        await().until(() -> !peer.heads(ScriptedPeer.STREAM_MESSAGE).isEmpty());
+        await().until(() -> !peer.requests(ScriptedPeer.STREAM_MESSAGE).isEmpty());
 
         await().until(() -> {
             manager.send(snapshot(1));
@@ -233,7 +233,7 @@ class HttpPosterIT {
 
     @Test
     void shouldReportFailureOnceWhenASnapshotIsInDoubt() {
-        peer.on(POST, (head, in, out) -> {
+        peer.on(POST, (headers, in, out) -> {
             throw new SocketException("crash");
         });
         start(config(), peer.url());
@@ -246,7 +246,7 @@ class HttpPosterIT {
 
     @Test
     void shouldReportFailureOfEverySnapshotOnceWhenTheTransportCloses() {
-        peer.on(POST, (head, in, out) -> in.readAllBytes());
+        peer.on(POST, (headers, in, out) -> in.readAllBytes());
         start(config().pipeline(1, 64).closeTimeout(Duration.ofSeconds(5)), peer.url());
         manager.send(snapshot(1));
         manager.send(snapshot(2));

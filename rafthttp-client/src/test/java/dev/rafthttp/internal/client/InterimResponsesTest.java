@@ -39,9 +39,9 @@ class InterimResponsesTest extends DialFixture {
     @MethodSource("statuses")
     void shouldSendTheBodyWhenTheStreamIsAccepted(List<Integer> statuses) {
         AtomicInteger chunks = new AtomicInteger();
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(interim(statuses) + ScriptedStream.ACCEPTED));
-            while (RequestHead.readChunk(in) != null) {
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(interim(statuses) + ScriptedStream.ACCEPTED));
+            while (ReceivedHeaders.readChunk(in) != null) {
                 chunks.incrementAndGet();
             }
         });
@@ -50,7 +50,7 @@ class InterimResponsesTest extends DialFixture {
 
         await().until(() -> chunks.get() >= 2);
         assertThat(lane(manager, Lane.MESSAGE).attached()).isTrue();
-        assertThat(peer.heads(STREAM_MESSAGE)).hasSize(1);
+        assertThat(peer.requests(STREAM_MESSAGE)).hasSize(1);
     }
 
     @ParameterizedTest
@@ -61,9 +61,9 @@ class InterimResponsesTest extends DialFixture {
 
         start(config(), peer.url());
 
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 3);
-        assertThat(log.warnings()).singleElement().asString().contains("answered 404 \"error sender not found\"");
-        assertThat(peer.heads(BATCH_MESSAGE)).isEmpty();
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
+        assertThat(log.warnings()).singleElement().asString().contains("responded with 404 \"error sender not found\"");
+        assertThat(peer.requests(BATCH_MESSAGE)).isEmpty();
     }
 
     @ParameterizedTest
@@ -80,8 +80,8 @@ class InterimResponsesTest extends DialFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldEndTheDialAndDialAgainWhenNoFinalResponseComes(boolean hangsUp) {
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(interim(List.of(100, 100, 103))));
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(interim(List.of(100, 100, 103))));
             if (hangsUp) {
                 out.close();
             }
@@ -90,7 +90,7 @@ class InterimResponsesTest extends DialFixture {
 
         start(config().dialTimeout(Duration.ofMillis(hangsUp ? 10_000 : 200)), peer.url());
 
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 2);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 2);
         await().untilAsserted(() -> assertThat(log.warnings())
                 .anySatisfy(line -> assertThat(line)
                         .contains("no message stream", hangsUp ? "cannot be reached" : "did not accept within")));

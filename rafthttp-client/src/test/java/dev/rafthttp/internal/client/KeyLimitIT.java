@@ -52,7 +52,7 @@ class KeyLimitIT {
                 first.end();
                 await().until(() -> raft.processed().equals(List.of(large, small)) && first.isClosed());
                 assertThat(manager.activeSince(Transports.REMOTE)).isPresent();
-                assertThat(peer.heads(ScriptedPeer.PULL_MESSAGE)).hasSize(2);
+                assertThat(peer.requests(ScriptedPeer.PULL_MESSAGE)).hasSize(2);
             }
         }
     }

@@ -65,7 +65,7 @@ class PeerAwayTest {
                     .anySatisfy(line -> assertThat(line).startsWith("no message stream to peer 2: "))
                     .anySatisfy(
                             line -> assertThat(line).startsWith("dropped Msg").contains(" to peer 2 ("))
-                    .contains("peer 2 at " + url + " does not answer probes");
+                    .contains("peer 2 at " + url + " does not respond to probes");
         } finally {
             http.stop();
         }

@@ -222,7 +222,7 @@ class PeerManagerTest {
     @Test
     void shouldDialNoMoreWhenThePeerIsRemoved() {
         startWithPeer();
-        await().until(() -> peer.heads(ScriptedPeer.STREAM_MESSAGE).size() >= 3);
+        await().until(() -> peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 3);
 
         manager.removePeer(REMOTE);
 
@@ -267,8 +267,8 @@ class PeerManagerTest {
 
         await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 2);
         assertThat(peer(manager).remote()).isTrue();
-        assertThat(peer.heads(ScriptedPeer.STREAM_MESSAGE)).isEmpty();
-        assertThat(peer.heads(ScriptedPeer.PROBE)).isEmpty();
+        assertThat(peer.requests(ScriptedPeer.STREAM_MESSAGE)).isEmpty();
+        assertThat(peer.requests(ScriptedPeer.PROBE)).isEmpty();
     }
 
     @Test
@@ -473,7 +473,7 @@ class PeerManagerTest {
     /** Three are under way, the others wait behind them. */
     @Test
     void shouldReportEverySnapshotOnceWhenItClosesWhileTheyWait() {
-        peer.acceptStreams().on(POST, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        peer.acceptStreams().on(POST, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         startWithPeer();
         awaitAttached();
         for (int i = 1; i <= 20; i++) {
@@ -507,7 +507,7 @@ class PeerManagerTest {
     @Test
     void shouldCloseInTimeWhenThePeerIsMute() {
         for (String request : List.of(ScriptedPeer.STREAM_MSGAPP, ScriptedPeer.STREAM_MESSAGE, POST)) {
-            peer.on(request, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+            peer.on(request, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         }
         startWithPeer();
         manager.send(snapshot(1));
@@ -520,11 +520,11 @@ class PeerManagerTest {
 
     @Test
     void shouldCloseInTimeWhenThePeerDoesNotRead() {
-        peer.acceptStream(Lane.MSGAPP).on(ScriptedPeer.STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
+        peer.acceptStream(Lane.MSGAPP).on(ScriptedPeer.STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
             // Reads no more until the connection is reset.
             while (true) {
-                out.write(RequestHead.ascii("8\r\n\0\0\0\0\0\0\0\0\r\n"));
+                out.write(ReceivedHeaders.ascii("8\r\n\0\0\0\0\0\0\0\0\r\n"));
                 Thread.onSpinWait();
             }
         });
@@ -561,19 +561,19 @@ class PeerManagerTest {
     @EnumSource
     void shouldCloseStreamsAndSnapshotsOnlyWhenTheirUrlIsNoLongerListed(Dialect dialect) throws Exception {
         peer.acceptStreams().writeStreams(LOCAL.toString());
-        peer.on(ScriptedPeer.SNAPSHOT, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        peer.on(ScriptedPeer.SNAPSHOT, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         configure(Transports.pullConfig().peerDialect(dialect));
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.start();
         CompletionStage<Void> snapshot = manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[10]), 10);
         String stream = dialect == Dialect.PUSH ? ScriptedPeer.STREAM_MESSAGE : ScriptedPeer.PULL_MESSAGE;
-        await().until(() -> !peer.heads(stream).isEmpty()
-                && !peer.heads(ScriptedPeer.SNAPSHOT).isEmpty());
+        await().until(() -> !peer.requests(stream).isEmpty()
+                && !peer.requests(ScriptedPeer.SNAPSHOT).isEmpty());
 
         manager.updatePeer(REMOTE, List.of(NOWHERE, peer.url()));
 
         await().during(Duration.ofMillis(200))
-                .until(() -> peer.heads(stream).size() == 1
+                .until(() -> peer.requests(stream).size() == 1
                         && !snapshot.toCompletableFuture().isDone());
 
         manager.updatePeer(REMOTE, List.of(NOWHERE));

@@ -45,7 +45,7 @@ class ProberIT extends DialFixture {
         return "HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
     }
 
-    /** A busy machine may not answer the first probes in time. */
+    /** A busy machine may not respond to the first probes in time. */
     private ProbeStatus awaitHealthyProbe() {
         return await().until(() -> peer(manager).probe().filter(ProbeStatus::healthy), Optional::isPresent)
                 .orElseThrow();
@@ -56,17 +56,17 @@ class ProberIT extends DialFixture {
         return peer(manager).probe().orElseThrow();
     }
 
-    /** Waits until so many more probes have been answered, of which all but the last have been evaluated too. */
+    /** Waits until so many more probes have received a response, of which all but the last have been evaluated too. */
     private void awaitMoreProbes(int count) {
-        int before = peer.heads(PROBE).size();
-        await().until(() -> peer.heads(PROBE).size() >= before + count);
+        int before = peer.requests(PROBE).size();
+        await().until(() -> peer.requests(PROBE).size() >= before + count);
     }
 
     @Test
-    void shouldMeasureTheRoundTripAndTheClockWhenThePeerAnswers() {
-        peer.on(PROBE, (head, in, out) -> {
+    void shouldMeasureTheRoundTripAndTheClockWhenThePeerResponds() {
+        peer.on(PROBE, (request, in, out) -> {
             Instant theirs = Instant.now().plusSeconds(3600);
-            out.write(RequestHead.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs + "\"}\n")));
+            out.write(ReceivedHeaders.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs + "\"}\n")));
         });
         start();
 
@@ -83,10 +83,10 @@ class ProberIT extends DialFixture {
 
     @Test
     void shouldReadTheTimeWhenItIsInAnotherZone() {
-        peer.on(PROBE, (head, in, out) -> {
+        peer.on(PROBE, (request, in, out) -> {
             Instant theirs = Instant.now().plusSeconds(2 * 3600);
             String wrongZone = theirs.toString().replace("Z", "+02:00");
-            out.write(RequestHead.ascii(ok("application/json", "{\"OK\": true, \"Now\": \"" + wrongZone + "\"}")));
+            out.write(ReceivedHeaders.ascii(ok("application/json", "{\"OK\": true, \"Now\": \"" + wrongZone + "\"}")));
         });
         start();
 
@@ -143,13 +143,13 @@ class ProberIT extends DialFixture {
 
     @Test
     void shouldCountAsUnhealthyWhenThePeerHangsUpOrIsMute() {
-        peer.on(PROBE, (head, in, out) -> {
+        peer.on(PROBE, (request, in, out) -> {
             throw new SocketException("hang up");
         });
         start();
         assertThat(awaitProbe()).isEqualTo(new ProbeStatus(false, 0, 0));
 
-        peer.on(PROBE, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        peer.on(PROBE, (request, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
 
         awaitMoreProbes(3);
         assertThat(awaitProbe()).isEqualTo(new ProbeStatus(false, 0, 0));
@@ -160,7 +160,7 @@ class ProberIT extends DialFixture {
         peer.respond(PROBE, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
         start();
         awaitMoreProbes(3);
-        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+        peer.on(PROBE, (request, in, out) -> out.write(now("")));
         awaitHealthyProbe();
         awaitMoreProbes(2);
 
@@ -169,32 +169,32 @@ class ProberIT extends DialFixture {
         assertThat(changes)
                 .hasSizeGreaterThanOrEqualTo(2)
                 .isEqualTo(IntStream.range(0, changes.size())
-                        .mapToObj(i ->
-                                "peer b2 at " + peer.url() + (i % 2 == 0 ? " does not answer" : " answers") + " probes")
+                        .mapToObj(i -> "peer b2 at " + peer.url()
+                                + (i % 2 == 0 ? " does not respond to" : " responds to") + " probes")
                         .toList());
     }
 
     @Test
     void shouldProbeNoMoreWhenThePeerIsRemoved() {
-        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+        peer.on(PROBE, (request, in, out) -> out.write(now("")));
         start();
         awaitMoreProbes(1);
 
         manager.removePeer(Transports.REMOTE);
 
-        int probes = peer.heads(PROBE).size();
-        await().during(Duration.ofMillis(600)).until(() -> peer.heads(PROBE).size() <= probes + 1);
+        int probes = peer.requests(PROBE).size();
+        await().during(Duration.ofMillis(600)).until(() -> peer.requests(PROBE).size() <= probes + 1);
     }
 
     /** A response with the present time, and these lines among its headers. */
     private static byte[] now(String headers) {
         String response = ok("application/json", "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
-        return RequestHead.ascii(response.replace("Content-Type", headers + "Content-Type"));
+        return ReceivedHeaders.ascii(response.replace("Content-Type", headers + "Content-Type"));
     }
 
     private void respondAs(String member, String cluster) {
         String headers = "X-Server-From: " + member + "\r\nX-Etcd-Cluster-ID: " + cluster + "\r\n";
-        peer.on(PROBE, (head, in, out) -> out.write(now(headers)));
+        peer.on(PROBE, (request, in, out) -> out.write(now(headers)));
     }
 
     @ParameterizedTest
@@ -217,8 +217,8 @@ class ProberIT extends DialFixture {
             peer.respond(request, refusal("412 Precondition Failed", words));
         }
         start();
-        await().until(() -> peer.heads(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
-        peer.on(PROBE, (head, in, out) -> out.write(now("")));
+        await().until(() -> peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
+        peer.on(PROBE, (request, in, out) -> out.write(now("")));
 
         awaitMoreProbes(3);
         assertThat(awaitProbe().healthy()).isFalse();
@@ -237,14 +237,14 @@ class ProberIT extends DialFixture {
         CompletableFuture<Instant> theirs = new CompletableFuture<>();
         peer.on(
                 PROBE,
-                (head, in, out) -> out.write(
-                        RequestHead.ascii(ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs.join() + "\"}"))));
+                (request, in, out) -> out.write(ReceivedHeaders.ascii(
+                        ok("application/json", "{\"OK\":true,\"Now\":\"" + theirs.join() + "\"}"))));
         HttpClient http = new HttpClient();
         http.start();
         try {
             new Prober(environment, http, probed, () -> false).start();
             around.scheduler.advance(Duration.ofMinutes(1));
-            await().until(() -> !peer.heads(PROBE).isEmpty());
+            await().until(() -> !peer.requests(PROBE).isEmpty());
 
             // The request was delayed, and the response was not.
             around.scheduler.advance(Duration.ofSeconds(10));

@@ -37,7 +37,7 @@ class PullRefusalIT extends DialFixture {
                 .redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER);
     }
 
-    private void answerStreams(String bytes) {
+    private void respondToStreams(String bytes) {
         peer.respond(PULL_MSGAPP, bytes);
         peer.respond(PULL_MESSAGE, bytes);
     }
@@ -45,8 +45,8 @@ class PullRefusalIT extends DialFixture {
     private void awaitOneDialOfEachLane() {
         // Were it retried at the pace of others, hundreds of dials would have come within this time.
         await().during(Duration.ofMillis(500))
-                .until(() -> peer.heads(PULL_MESSAGE).size() == 1
-                        && peer.heads(PULL_MSGAPP).size() == 1);
+                .until(() -> peer.requests(PULL_MESSAGE).size() == 1
+                        && peer.requests(PULL_MSGAPP).size() == 1);
     }
 
     @ParameterizedTest
@@ -57,7 +57,7 @@ class PullRefusalIT extends DialFixture {
         "412 Precondition Failed, to field mismatch, is another member than the one that was dialled",
     })
     void shouldDialSlowlyAndLogOnceWhenTheRefusalIsPermanent(String status, String body, String logged) {
-        answerStreams(refusal(status, body));
+        respondToStreams(refusal(status, body));
         start(impatient(), peer.url());
 
         await().untilAsserted(() -> assertThat(log.texts())
@@ -69,11 +69,11 @@ class PullRefusalIT extends DialFixture {
 
     @Test
     void shouldReportTheRemovalOnceWhenBothStreamsAreTold() {
-        answerStreams(refusal("410 Gone", "removed member"));
+        respondToStreams(refusal("410 Gone", "removed member"));
         start(pullConfig(), peer.url());
 
-        await().until(() ->
-                peer.heads(PULL_MSGAPP).size() >= 3 && peer.heads(PULL_MESSAGE).size() >= 3);
+        await().until(() -> peer.requests(PULL_MSGAPP).size() >= 3
+                && peer.requests(PULL_MESSAGE).size() >= 3);
         // Reports have threads of their own.
         await().until(() -> !reports.removals().isEmpty());
         assertThat(reports.removals())
@@ -95,14 +95,14 @@ class PullRefusalIT extends DialFixture {
         "503 Service Unavailable, ''",
     })
     void shouldDialSoonAndLogOnceWhenTheRefusalMayPass(String status, String body) {
-        answerStreams(refusal(status, body));
+        respondToStreams(refusal(status, body));
         start(impatient(), peer.url());
 
-        await().until(() ->
-                peer.heads(PULL_MESSAGE).size() >= 5 && peer.heads(PULL_MSGAPP).size() >= 5);
+        await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
+                && peer.requests(PULL_MSGAPP).size() >= 5);
         assertThat(log.texts())
                 .hasSize(2)
-                .allSatisfy(line -> assertThat(line).contains(" answered " + status.substring(0, 3)));
+                .allSatisfy(line -> assertThat(line).contains(" responded with " + status.substring(0, 3)));
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
     }
@@ -117,16 +117,16 @@ class PullRefusalIT extends DialFixture {
             })
     void shouldDialAgainWhenTheResponseIsNoHttp(String garbage) {
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
-            peer.on(request, (head, in, out) -> {
-                out.write(RequestHead.ascii(garbage));
+            peer.on(request, (headers, in, out) -> {
+                out.write(ReceivedHeaders.ascii(garbage));
                 throw new java.net.SocketException("hang up");
             });
         }
         start(impatient(), peer.url());
 
-        await().until(() ->
-                peer.heads(PULL_MESSAGE).size() >= 5 && peer.heads(PULL_MSGAPP).size() >= 5);
-        // Jetty says of most of it that a 400 was answered.
+        await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
+                && peer.requests(PULL_MSGAPP).size() >= 5);
+        // Jetty says of most of it that the response was a 400.
         assertThat(log.texts()).hasSize(2).allSatisfy(line -> assertThat(line).contains(" stream to peer b2: "));
     }
 
@@ -134,13 +134,13 @@ class PullRefusalIT extends DialFixture {
     @CsvSource({
         "'', 'has version 2.0.0, below this member''s minimum 3.0.0'",
         "'X-Server-Version: 2.3.8\r\n', 'has version 2.3.8, below this member''s minimum 3.0.0'",
-        "'X-Server-Version: three\r\n', 'answers with version \"three\", which is not major.minor.patch'",
+        "'X-Server-Version: three\r\n', 'responds with version \"three\", which is not major.minor.patch'",
     })
     void shouldReadNothingAndDialSlowlyWhenTheVersionOfTheResponseIsWrong(String field, String logged) {
         AtomicInteger hungUp = new AtomicInteger();
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
-            peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (head, in, out) -> {
-                out.write(RequestHead.ascii(
+            peer.on(lane == Lane.MSGAPP ? PULL_MSGAPP : PULL_MESSAGE, (headers, in, out) -> {
+                out.write(ReceivedHeaders.ascii(
                         "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\n" + field + "Transfer-Encoding: chunked\r\n\r\n"));
                 // That none of it reaches Raft, Reports sees to.
                 new ScriptedResponse(in, out)
@@ -161,8 +161,8 @@ class PullRefusalIT extends DialFixture {
     @ParameterizedTest
     @ValueSource(strings = {"4.1.0-alpha.0", "v3.8.0"})
     void shouldReadWhenTheVersionOfTheResponseIsNewer(String version) throws IOException {
-        peer.on(PULL_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: " + version
+        peer.on(PULL_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii("HTTP/1.1 200 OK\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: " + version
                     + "\r\nTransfer-Encoding: chunked\r\n\r\n"));
             in.transferTo(OutputStream.nullOutputStream());
         });
@@ -182,7 +182,7 @@ class PullRefusalIT extends DialFixture {
 
     @Test
     void shouldDialTheNextUrlWhenOneRefuses() throws IOException {
-        answerStreams(refusal("404 Not Found", "error sender not found"));
+        respondToStreams(refusal("404 Not Found", "error sender not found"));
         try (ScriptedPeer other = ScriptedPeer.listening().writeStreams(LOCAL.toString())) {
             start(pullConfig(), peer.url(), other.url());
 
@@ -196,7 +196,7 @@ class PullRefusalIT extends DialFixture {
     void shouldGiveUpTheDialWhenThePeerIsMute() {
         AtomicInteger hungUp = new AtomicInteger();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
-            peer.on(request, (head, in, out) -> {
+            peer.on(request, (headers, in, out) -> {
                 in.transferTo(OutputStream.nullOutputStream());
                 hungUp.incrementAndGet();
             });
@@ -207,7 +207,7 @@ class PullRefusalIT extends DialFixture {
         // Each dial that is given up leaves more time for the next, and the first may fail in another way.
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
-                        .containsPattern("peer b2 at " + peer.url() + " did not answer within (300|600|1200) ms; "));
+                        .containsPattern("peer b2 at " + peer.url() + " did not respond within (300|600|1200) ms; "));
     }
 
     @Test

@@ -71,11 +71,11 @@ class PullStreamEndIT {
     }
 
     private void holdUpCommit(long commit) {
-        raft.room().holdWhen(message -> message.getCommit() == commit);
+        raft.backpressure().holdWhen(message -> message.getCommit() == commit);
     }
 
     private void awaitHeld() {
-        await().until(() -> raft.room().held() == 1);
+        await().until(() -> raft.backpressure().held() == 1);
     }
 
     @ParameterizedTest
@@ -98,8 +98,8 @@ class PullStreamEndIT {
         byte[] frame = heartbeats(1);
         Queue<byte[]> beginnings =
                 new ConcurrentLinkedQueue<>(List.of(Arrays.copyOf(frame, frame.length - 1), heartbeats(2)));
-        // With the head, so that no stream is silent before.
-        peer.on(PULL_MESSAGE, (head, in, out) -> {
+        // With the headers, so that no stream is silent before.
+        peer.on(PULL_MESSAGE, (headers, in, out) -> {
             ScriptedResponse response = new ScriptedResponse(in, out);
             byte[] beginning = beginnings.poll();
             if (beginning == null) {
@@ -125,7 +125,7 @@ class PullStreamEndIT {
         response.send(heartbeats(3));
 
         await().during(TIMEOUT.multipliedBy(3).dividedBy(2)).until(() -> !response.isClosed());
-        raft.room().release();
+        raft.backpressure().release();
 
         await().until(() -> raft.processed()
                 .equals(List.of(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)), fromPeer(heartbeat(3)))));
@@ -222,7 +222,7 @@ class PullStreamEndIT {
     @Test
     void shouldDialAgainWhenTheChunkedCodingIsBroken() throws IOException {
         start(pullConfig());
-        peer.awaitResponse(Lane.MESSAGE).sendRaw(RequestHead.ascii("no chunk\r\n"));
+        peer.awaitResponse(Lane.MESSAGE).sendRaw(ReceivedHeaders.ascii("no chunk\r\n"));
 
         peer.awaitResponse(Lane.MESSAGE).send(heartbeats(1));
 
@@ -247,12 +247,12 @@ class PullStreamEndIT {
     void shouldNeverDialSoonerThanThePauseWhenStreamsEnd() {
         Duration pause = Duration.ofMillis(150);
         ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
-        peer.on(PULL_MESSAGE, (head, in, out) -> {
+        peer.on(PULL_MESSAGE, (headers, in, out) -> {
             dials.add(System.nanoTime());
-            out.write(RequestHead.ascii(ScriptedResponse.ACCEPTED + "0\r\n\r\n"));
+            out.write(ReceivedHeaders.ascii(ScriptedResponse.ACCEPTED + "0\r\n\r\n"));
         });
-        peer.on(PULL_MSGAPP, (head, in, out) -> {
-            out.write(RequestHead.ascii("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n"));
+        peer.on(PULL_MSGAPP, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n"));
         });
         start(pullConfig().pullStreams(Duration.ofSeconds(20), pause));
 
@@ -264,9 +264,9 @@ class PullStreamEndIT {
     void shouldNeverDialSoonerThanThePauseWhenRefused() {
         Duration pause = Duration.ofMillis(150);
         ConcurrentLinkedQueue<Long> dials = new ConcurrentLinkedQueue<>();
-        peer.on(PULL_MESSAGE, (head, in, out) -> {
+        peer.on(PULL_MESSAGE, (headers, in, out) -> {
             dials.add(System.nanoTime());
-            out.write(RequestHead.ascii("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"));
+            out.write(ReceivedHeaders.ascii("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"));
         });
         start(pullConfig().pullStreams(Duration.ofSeconds(20), pause));
 
@@ -274,7 +274,7 @@ class PullStreamEndIT {
         assertPauses(dials, pause);
     }
 
-    /** A dial is noted before it is answered, so no load on this machine shortens what lies between two. */
+    /** A dial is noted before it gets a response, so no load on this machine shortens what lies between two. */
     private static void assertPauses(Iterable<Long> dials, Duration pause) {
         long before = Long.MIN_VALUE;
         for (long dial : dials) {
@@ -289,21 +289,21 @@ class PullStreamEndIT {
     void shouldHangUpAndDialNoMoreWhenThePeerIsRemovedWhileItIsDialled() {
         AtomicInteger hungUp = new AtomicInteger();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
-            peer.on(request, (head, in, out) -> {
+            peer.on(request, (headers, in, out) -> {
                 in.transferTo(OutputStream.nullOutputStream());
                 hungUp.incrementAndGet();
             });
         }
         start(pullConfig());
         await().until(() ->
-                peer.heads(PULL_MSGAPP).size() + peer.heads(PULL_MESSAGE).size() == 2);
+                peer.requests(PULL_MSGAPP).size() + peer.requests(PULL_MESSAGE).size() == 2);
 
         manager.removePeer(REMOTE);
 
         await().until(() -> hungUp.get() == 2);
         await().during(Duration.ofMillis(300))
-                .until(() -> peer.heads(PULL_MSGAPP).size()
-                                + peer.heads(PULL_MESSAGE).size()
+                .until(() -> peer.requests(PULL_MSGAPP).size()
+                                + peer.requests(PULL_MESSAGE).size()
                         == 2);
     }
 
@@ -318,14 +318,14 @@ class PullStreamEndIT {
         manager.removePeer(REMOTE);
 
         await().until(response::isClosed);
-        raft.room().release();
+        raft.backpressure().release();
         await().until(() -> !raft.processed().isEmpty());
         assertThat(raft.processed()).containsExactly(fromPeer(heartbeat(1)));
     }
 
     @Test
     void shouldCloseInTimeWhenRaftHoldsAMessage() throws Exception {
-        raft.room().holdWhen(message -> true);
+        raft.backpressure().holdWhen(message -> true);
         start(pullConfig().closeTimeout(Duration.ofMillis(500)));
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         response.send(heartbeats(1));
@@ -361,7 +361,7 @@ class PullStreamEndIT {
             switch (i % 4) {
                 case 0 -> response.end();
                 case 1 -> response.send(new byte[] {-1, -1, -1, -1, -1, -1, -1, -1, -1});
-                case 2 -> response.sendRaw(RequestHead.ascii("no chunk\r\n"));
+                case 2 -> response.sendRaw(ReceivedHeaders.ascii("no chunk\r\n"));
                 default -> {
                     peer.cut();
                     peer.awaitResponse(Lane.MSGAPP);

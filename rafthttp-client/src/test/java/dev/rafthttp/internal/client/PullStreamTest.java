@@ -86,9 +86,9 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MESSAGE);
 
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
-            assertThat(peer.heads(request))
+            assertThat(peer.requests(request))
                     .singleElement()
-                    .satisfies(head -> assertThat(head.knownFields())
+                    .satisfies(headers -> assertThat(headers.knownFields())
                             .containsExactlyInAnyOrder(
                                     "Host: 127.0.0.1:" + peer.url().getPort(),
                                     "X-Server-From: a1",
@@ -209,14 +209,14 @@ class PullStreamTest {
 
     @Test
     void shouldReadTheOtherLaneWhenRaftHoldsOneUp() throws Exception {
-        raft.room().holdWhen(message -> message.getType() == MessageType.MsgApp);
+        raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgApp);
         start(pullConfig());
         peer.awaitResponse(Lane.MSGAPP).send(frames(Lane.MSGAPP, messageOf(Lane.MSGAPP, 1)));
 
         peer.awaitResponse(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 1))));
-        raft.room().release();
+        raft.backpressure().release();
         await().until(() -> raft.processed().size() == 2);
     }
 
@@ -242,7 +242,7 @@ class PullStreamTest {
         failWithAnErrorAtCommit1();
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
-        await("the response's head to be read")
+        await("the response's headers to be read")
                 .until(() -> manager.activeSince(REMOTE).isPresent());
         response.send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
 
@@ -252,9 +252,9 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldDialAgainWhenRaftFailsWithAnErrorOnWhatComesWithTheResponsesHead() throws IOException {
+    void shouldDialAgainWhenRaftFailsWithAnErrorOnWhatComesWithTheResponseHeaders() throws IOException {
         failWithAnErrorAtCommit1();
-        peer.on(PULL_MESSAGE, (head, in, out) -> {
+        peer.on(PULL_MESSAGE, (headers, in, out) -> {
             peer.writeStreams(LOCAL.toString());
             ScriptedResponse response = new ScriptedResponse(in, out);
             response.acceptWith(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 1)));
@@ -286,7 +286,7 @@ class PullStreamTest {
         }
 
         message.end();
-        await().until(() -> peer.heads(PULL_MESSAGE).size() > 1);
+        await().until(() -> peer.requests(PULL_MESSAGE).size() > 1);
         assertThat(manager.activeSince(REMOTE)).as("one stream is left").isPresent();
         msgApp.end();
 

@@ -54,9 +54,9 @@ class PushStreamTest {
         peer.awaitStream(Lane.MESSAGE);
 
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
-            assertThat(peer.heads(request))
+            assertThat(peer.requests(request))
                     .singleElement()
-                    .satisfies(head -> assertThat(head.knownFields())
+                    .satisfies(headers -> assertThat(headers.knownFields())
                             .containsExactlyInAnyOrder(
                                     "Host: 127.0.0.1:" + peer.url().getPort(),
                                     "Transfer-Encoding: chunked",
@@ -79,7 +79,7 @@ class PushStreamTest {
         start(config().peerUrls(List.of()));
         peer.awaitStream(Lane.MESSAGE);
 
-        assertThat(peer.heads(STREAM_MESSAGE).get(0).all("X-PeerURLs")).isEmpty();
+        assertThat(peer.requests(STREAM_MESSAGE).get(0).all("X-PeerURLs")).isEmpty();
     }
 
     @Test
@@ -89,15 +89,15 @@ class PushStreamTest {
         CountDownLatch mayContinue = new CountDownLatch(1);
         CountDownLatch mayAccept = new CountDownLatch(1);
         AtomicInteger early = new AtomicInteger(-2);
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
             dialled.countDown();
             passed(mayContinue);
             early.set(in.available());
-            out.write(RequestHead.ascii(ScriptedStream.CONTINUE));
+            out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE));
             saidContinue.countDown();
             passed(mayAccept);
             early.addAndGet(in.available());
-            out.write(RequestHead.ascii(ScriptedStream.ACCEPTED));
+            out.write(ReceivedHeaders.ascii(ScriptedStream.ACCEPTED));
             in.transferTo(OutputStream.nullOutputStream());
         });
         start(config());
@@ -211,8 +211,8 @@ class PushStreamTest {
     @Test
     void shouldCloseTheConnectionWhenAcknowledgementsStop() {
         AtomicBoolean ended = new AtomicBoolean();
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE + ScriptedStream.ACCEPTED));
             try {
                 in.transferTo(OutputStream.nullOutputStream());
             } finally {
@@ -334,7 +334,7 @@ class PushStreamTest {
 
         awaitAttached();
 
-        assertThat(peer.heads(STREAM_MESSAGE).get(0).all("X-PeerURLs")).containsExactly("http://10.0.0.1:2380");
+        assertThat(peer.requests(STREAM_MESSAGE).get(0).all("X-PeerURLs")).containsExactly("http://10.0.0.1:2380");
     }
 
     private void awaitAttached() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A dial that the peer refuses, or never answers, and the dials after it. */
+/** A dial that the peer refuses, or never responds to, and the dials after it. */
 class RefusedDialIT extends DialFixture {
     /** Each dial that is given up leaves more time for the next, and the first may fail in another way. */
     private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
@@ -35,7 +35,7 @@ class RefusedDialIT extends DialFixture {
 
     private void refuse(String status, String body) {
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
-            peer.on(request, (head, in, out) -> out.write(RequestHead.ascii(refusal(status, body))));
+            peer.on(request, (headers, in, out) -> out.write(ReceivedHeaders.ascii(refusal(status, body))));
         }
     }
 
@@ -56,7 +56,7 @@ class RefusedDialIT extends DialFixture {
                         line -> assertThat(line).contains("stream to peer b2: ").contains(logged)));
         // Were it retried at the pace of others, a thousand dials would have come within this time.
         await().during(Duration.ofMillis(500))
-                .until(() -> peer.heads(STREAM_MESSAGE).size() == 1);
+                .until(() -> peer.requests(STREAM_MESSAGE).size() == 1);
     }
 
     @ParameterizedTest
@@ -74,12 +74,12 @@ class RefusedDialIT extends DialFixture {
         refuse(status, body);
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
 
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 5
-                && peer.heads(STREAM_MSGAPP).size() >= 5);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 5
+                && peer.requests(STREAM_MSGAPP).size() >= 5);
         assertThat(log.texts())
                 .hasSize(2)
                 .allSatisfy(line -> assertThat(line)
-                        .endsWith(" answered " + status.substring(0, 3) + " \"" + body + "\"; dialling again"));
+                        .endsWith(" responded with " + status.substring(0, 3) + " \"" + body + "\"; dialling again"));
         // Reports have threads of their own.
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
@@ -89,7 +89,7 @@ class RefusedDialIT extends DialFixture {
     void shouldDialAgainWhenAPermanentRefusalIsNotSoPermanent() {
         refuse("412 Precondition Failed", "cluster ID mismatch");
         start(config(), peer.url());
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 2);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 2);
 
         peer.acceptStreams();
 
@@ -102,7 +102,7 @@ class RefusedDialIT extends DialFixture {
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
             peer.on(
                     request,
-                    (head, in, out) -> out.write(RequestHead.ascii(
+                    (headers, in, out) -> out.write(ReceivedHeaders.ascii(
                             ScriptedStream.CONTINUE + refusal("412 Precondition Failed", "cluster ID mismatch"))));
         }
         start(config().redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER), peer.url());
@@ -116,16 +116,17 @@ class RefusedDialIT extends DialFixture {
     void shouldLogEveryChangeOfTheRefusalWhenItChanges() {
         peer.on(
                 STREAM_MESSAGE,
-                (head, in, out) -> out.write(RequestHead.ascii(refusal("404 Not Found", "error sender not found"))));
+                (headers, in, out) ->
+                        out.write(ReceivedHeaders.ascii(refusal("404 Not Found", "error sender not found"))));
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 3);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
 
-        peer.on(STREAM_MESSAGE, (head, in, out) -> out.write(RequestHead.ascii(refusal("503 Not Now", ""))));
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> out.write(ReceivedHeaders.ascii(refusal("503 Not Now", ""))));
 
         await().untilAsserted(() -> assertThat(log.texts().stream().filter(line -> line.startsWith("no message")))
                 .satisfiesExactly(
-                        line -> assertThat(line).contains("answered 404"),
-                        line -> assertThat(line).contains("answered 503")));
+                        line -> assertThat(line).contains("responded with 404"),
+                        line -> assertThat(line).contains("responded with 503")));
     }
 
     @Test
@@ -134,25 +135,25 @@ class RefusedDialIT extends DialFixture {
         try (ScriptedPeer other = ScriptedPeer.listening()) {
             start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url(), other.url());
 
-            await().until(() -> other.heads(STREAM_MESSAGE).size() >= 4
-                    && other.heads(STREAM_MSGAPP).size() >= 4);
+            await().until(() -> other.requests(STREAM_MESSAGE).size() >= 4
+                    && other.requests(STREAM_MSGAPP).size() >= 4);
         }
 
-        assertThat(log.texts().stream().filter(line -> line.contains("answered")))
+        assertThat(log.texts().stream().filter(line -> line.contains("responded with")))
                 .hasSize(4);
     }
 
     @Test
     void shouldLogOnceWhenThePeerHangsUpEachTime() {
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
-            peer.on(request, (head, in, out) -> {
+            peer.on(request, (headers, in, out) -> {
                 throw new SocketException("hang up");
             });
         }
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
 
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 5
-                && peer.heads(STREAM_MSGAPP).size() >= 5);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 5
+                && peer.requests(STREAM_MSGAPP).size() >= 5);
         assertThat(log.texts()).hasSize(2);
     }
 
@@ -173,8 +174,8 @@ class RefusedDialIT extends DialFixture {
         refuse("410 Gone", "removed member");
         peer.respond(POST, refusal("403 Forbidden", "cannot process message from removed member"));
         start(config(), peer.url());
-        await().until(() -> peer.heads(STREAM_MSGAPP).size() >= 2
-                && peer.heads(STREAM_MESSAGE).size() >= 2);
+        await().until(() -> peer.requests(STREAM_MSGAPP).size() >= 2
+                && peer.requests(STREAM_MESSAGE).size() >= 2);
         manager.send(heartbeat(1));
         await().until(() -> lane(manager, Lane.PIPELINE).dropped().size() == 1);
 
@@ -250,7 +251,7 @@ class RefusedDialIT extends DialFixture {
     void shouldGiveUpTheDialWhenThePeerIsMute() {
         AtomicInteger hungUp = new AtomicInteger();
         for (String request : List.of(STREAM_MSGAPP, STREAM_MESSAGE)) {
-            peer.on(request, (head, in, out) -> {
+            peer.on(request, (headers, in, out) -> {
                 in.transferTo(OutputStream.nullOutputStream());
                 hungUp.incrementAndGet();
             });
@@ -273,12 +274,12 @@ class RefusedDialIT extends DialFixture {
     /** Otherwise a peer that needs longer than the dial timeout would never be reached. */
     @Test
     void shouldGiveTheNextDialMoreTimeWhenOneHasUsedItUp() {
-        peer.on(STREAM_MESSAGE, (head, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> lastFailure().endsWith(" did not accept within 1200 ms"));
-        int dials = peer.heads(STREAM_MESSAGE).size();
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= dials + 2);
+        int dials = peer.requests(STREAM_MESSAGE).size();
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= dials + 2);
         await("four times as much, and no more").until(() -> lastFailure().endsWith(" 1200 ms"));
         assertThat(log.texts())
                 .as("the time is no news")
@@ -289,13 +290,13 @@ class RefusedDialIT extends DialFixture {
 
     @Test
     void shouldGiveUpTheDialWhenThePeerContinuesButNeverAccepts() {
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii(ScriptedStream.CONTINUE));
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(ScriptedStream.CONTINUE));
             in.transferTo(OutputStream.nullOutputStream());
         });
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 3);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
         assertThat(log.texts())
                 .anySatisfy(line -> assertThat(line)
                         .startsWith("no message stream to peer b2: ")
@@ -303,14 +304,14 @@ class RefusedDialIT extends DialFixture {
     }
 
     @Test
-    void shouldGiveUpTheDialWhenTheHeadOfItsResponseDoesNotEnd() {
-        peer.on(STREAM_MESSAGE, (head, in, out) -> {
-            out.write(RequestHead.ascii("HTTP/1.1 200 OK\r\nX-Endless: " + "a".repeat(16 << 10)));
+    void shouldGiveUpTheDialWhenTheHeadersOfItsResponseDoNotEnd() {
+        peer.on(STREAM_MESSAGE, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii("HTTP/1.1 200 OK\r\nX-Endless: " + "a".repeat(16 << 10)));
             in.transferTo(OutputStream.nullOutputStream());
         });
 
         start(config().dialTimeout(Duration.ofMinutes(5)), peer.url());
 
-        await().until(() -> peer.heads(STREAM_MESSAGE).size() >= 2);
+        await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 2);
     }
 }

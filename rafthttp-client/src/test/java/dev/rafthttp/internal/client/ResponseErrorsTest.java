@@ -77,7 +77,7 @@ class ResponseErrorsTest {
     @Test
     void shouldTellTheStatusAndBodyWhenTheyStandForNoCauseOfTheirOwn() {
         assertThat(ofMember(Asked.POST, 404, "error sender not found\n"))
-                .hasMessageEndingWith("answered 404 \"error sender not found\"");
+                .hasMessageEndingWith("responded with 404 \"error sender not found\"");
     }
 
     @Test
@@ -89,7 +89,7 @@ class ResponseErrorsTest {
     @Test
     void shouldTellTheStatusAndBodyWhenAProxyForbids() {
         assertThat(ofMember(Asked.STREAM, 403, "RBAC: access denied"))
-                .hasMessage("peer b2 at http://10.0.0.2:2380 answered 403 \"RBAC: access denied\"");
+                .hasMessage("peer b2 at http://10.0.0.2:2380 responded with 403 \"RBAC: access denied\"");
     }
 
     @Test

@@ -27,7 +27,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer on a loopback socket that answers requests with the bytes its script says. Without a script a stream is
+ * A peer on a loopback socket that responds to requests with the bytes its script says. Without a script a stream is
  * refused with 503, and all else with 404. One thread a connection.
  */
 final class ScriptedPeer implements AutoCloseable {
@@ -44,7 +44,7 @@ final class ScriptedPeer implements AutoCloseable {
     private final ServerSocket server;
     private final Map<String, Script> scripts = new ConcurrentHashMap<>();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-    private final List<RequestHead> heads = new CopyOnWriteArrayList<>();
+    private final List<ReceivedHeaders> requests = new CopyOnWriteArrayList<>();
     private final Map<Lane, Queue<ScriptedStream>> streams =
             Map.of(Lane.MSGAPP, new ConcurrentLinkedQueue<>(), Lane.MESSAGE, new ConcurrentLinkedQueue<>());
     private final Map<Lane, Queue<ScriptedResponse>> responses =
@@ -58,10 +58,10 @@ final class ScriptedPeer implements AutoCloseable {
     @FunctionalInterface
     interface Script {
         /**
-         * Reads the body and answers. The connection is kept for another request if this returns, and closed if it
+         * Reads the body and responds. The connection is kept for another request if this returns, and closed if it
          * throws.
          */
-        void serve(RequestHead head, InputStream in, OutputStream out) throws IOException;
+        void serve(ReceivedHeaders headers, InputStream in, OutputStream out) throws IOException;
     }
 
     private ScriptedPeer(ServerSocket server) {
@@ -95,7 +95,7 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     ScriptedPeer acceptStream(Lane lane, boolean withFullAcks) {
-        return on(lane == Lane.MSGAPP ? STREAM_MSGAPP : STREAM_MESSAGE, (head, in, out) -> {
+        return on(lane == Lane.MSGAPP ? STREAM_MSGAPP : STREAM_MESSAGE, (headers, in, out) -> {
             ScriptedStream stream = new ScriptedStream(lane, in, out, withFullAcks);
             queueOf(streams, lane).add(stream);
             stream.serve();
@@ -105,7 +105,7 @@ final class ScriptedPeer implements AutoCloseable {
     /** Accepts to write both streams of etcd's dialect, or another member's than that of {@link Transports}. */
     ScriptedPeer writeStreams(String reader) {
         for (Lane lane : List.of(Lane.MSGAPP, Lane.MESSAGE)) {
-            on("GET /raft/stream/" + lane.label() + "/" + reader, (head, in, out) -> {
+            on("GET /raft/stream/" + lane.label() + "/" + reader, (headers, in, out) -> {
                 ScriptedResponse response = new ScriptedResponse(in, out);
                 response.accept();
                 queueOf(responses, lane).add(response);
@@ -121,11 +121,11 @@ final class ScriptedPeer implements AutoCloseable {
         return this;
     }
 
-    /** Reads the body that has a length, if there is one, and answers with these bytes, every time. */
+    /** Reads the body that has a length, if there is one, and responds with these bytes, every time. */
     ScriptedPeer respond(String request, String bytes) {
-        return on(request, (head, in, out) -> {
-            head.readBody(in);
-            out.write(RequestHead.ascii(bytes));
+        return on(request, (headers, in, out) -> {
+            headers.readBody(in);
+            out.write(ReceivedHeaders.ascii(bytes));
         });
     }
 
@@ -146,10 +146,10 @@ final class ScriptedPeer implements AutoCloseable {
                 .until(() -> queueOf(responses, lane).poll(), polled -> polled != null);
     }
 
-    /** The heads of the requests of that line, in the order of arrival. */
-    List<RequestHead> heads(String request) {
-        return heads.stream()
-                .filter(head -> head.requestLine().equals(request + " HTTP/1.1"))
+    /** The headers of the requests of that line, in the order of arrival. */
+    List<ReceivedHeaders> requests(String request) {
+        return requests.stream()
+                .filter(headers -> headers.requestLine().equals(request + " HTTP/1.1"))
                 .toList();
     }
 
@@ -221,11 +221,13 @@ final class ScriptedPeer implements AutoCloseable {
                 handshakes.incrementAndGet();
             }
             InputStream in = new BufferedInputStream(socket.getInputStream());
-            for (RequestHead head = RequestHead.read(in); head != null; head = RequestHead.read(in)) {
-                heads.add(head);
+            for (ReceivedHeaders headers = ReceivedHeaders.read(in);
+                    headers != null;
+                    headers = ReceivedHeaders.read(in)) {
+                requests.add(headers);
                 serving.incrementAndGet();
                 try {
-                    scriptOf(head).serve(head, in, socket.getOutputStream());
+                    scriptOf(headers).serve(headers, in, socket.getOutputStream());
                 } finally {
                     serving.decrementAndGet();
                 }
@@ -239,8 +241,8 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    private Script scriptOf(RequestHead head) {
-        String request = head.requestLine().replace(" HTTP/1.1", "");
+    private Script scriptOf(ReceivedHeaders headers) {
+        String request = headers.requestLine().replace(" HTTP/1.1", "");
         Script script = scripts.get(request);
         if (script != null) {
             return script;
@@ -250,8 +252,8 @@ final class ScriptedPeer implements AutoCloseable {
                 : "404 Not Found";
         return (unscripted, in, out) -> {
             unscripted.readBody(in);
-            out.write(
-                    RequestHead.ascii("HTTP/1.1 " + status + "\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n"));
+            out.write(ReceivedHeaders.ascii(
+                    "HTTP/1.1 " + status + "\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n"));
         };
     }
 

@@ -19,7 +19,7 @@ import java.util.List;
  * connection's waits for the end.
  */
 final class ScriptedResponse {
-    /** As etcd 3.4.23 was seen to answer. */
+    /** As etcd 3.4.23 was seen to respond. */
     static final String ACCEPTED = "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-Id: c1\r\nX-Server-Version: 3.4.23\r\n"
             + "Date: Wed, 25 Nov 2026 01:21:40 GMT\r\nTransfer-Encoding: chunked\r\n\r\n";
 
@@ -34,12 +34,12 @@ final class ScriptedResponse {
     }
 
     void accept() throws IOException {
-        out.write(RequestHead.ascii(ACCEPTED));
+        out.write(ReceivedHeaders.ascii(ACCEPTED));
     }
 
     /** Accepts and sends these bytes, in one write, so that they can come to the reader together. */
     void acceptWith(byte... data) throws IOException {
-        sendRaw(concatenate(RequestHead.ascii(ACCEPTED), chunk(data)));
+        sendRaw(concatenate(ReceivedHeaders.ascii(ACCEPTED), chunk(data)));
     }
 
     /** Returns when the reader has hung up, or has sent the next request on this connection. */
@@ -66,7 +66,7 @@ final class ScriptedResponse {
 
     private static byte[] chunk(byte... data) {
         return concatenate(
-                RequestHead.ascii(Integer.toHexString(data.length) + "\r\n"), data, RequestHead.ascii("\r\n"));
+                ReceivedHeaders.ascii(Integer.toHexString(data.length) + "\r\n"), data, ReceivedHeaders.ascii("\r\n"));
     }
 
     private static byte[] concatenate(byte[]... parts) {
@@ -84,7 +84,7 @@ final class ScriptedResponse {
 
     /** Ends the response as HTTP has it, with the connection left open. */
     void end() throws IOException {
-        sendRaw(RequestHead.ascii("0\r\n\r\n"));
+        sendRaw(ReceivedHeaders.ascii("0\r\n\r\n"));
     }
 
     /** The frames that a new stream of the peer's begins with, if it carries these. */

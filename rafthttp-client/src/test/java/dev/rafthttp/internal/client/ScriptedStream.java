@@ -68,9 +68,9 @@ final class ScriptedStream {
 
     private void read() throws IOException {
         synchronized (this) {
-            out.write(RequestHead.ascii(CONTINUE + (hasFullAcks ? ACCEPTED_WITH_FULL_ACKS : ACCEPTED)));
+            out.write(ReceivedHeaders.ascii(CONTINUE + (hasFullAcks ? ACCEPTED_WITH_FULL_ACKS : ACCEPTED)));
         }
-        for (byte[] chunk = RequestHead.readChunk(in); chunk != null; chunk = RequestHead.readChunk(in)) {
+        for (byte[] chunk = ReceivedHeaders.readChunk(in); chunk != null; chunk = ReceivedHeaders.readChunk(in)) {
             synchronized (this) {
                 bytes.writeBytes(chunk);
             }
@@ -109,16 +109,16 @@ final class ScriptedStream {
     /** Puts bytes on the return path, in a chunk of their own. */
     synchronized void respond(byte... data) throws IOException {
         ByteArrayOutputStream chunk = new ByteArrayOutputStream();
-        chunk.writeBytes(RequestHead.ascii(Integer.toHexString(data.length) + "\r\n"));
+        chunk.writeBytes(ReceivedHeaders.ascii(Integer.toHexString(data.length) + "\r\n"));
         chunk.writeBytes(data);
-        chunk.writeBytes(RequestHead.ascii("\r\n"));
+        chunk.writeBytes(ReceivedHeaders.ascii("\r\n"));
         out.write(chunk.toByteArray());
     }
 
     /** Ends the response as HTTP has it, with the connection left open. */
     synchronized void end() throws IOException {
         silent = true;
-        out.write(RequestHead.ascii("0\r\n\r\n"));
+        out.write(ReceivedHeaders.ascii("0\r\n\r\n"));
     }
 
     /** What has been decoded so far. */

@@ -81,19 +81,19 @@ class SnapshotSenderIT {
         manager = Transports.started(config, reports, peer.url());
     }
 
-    /** The peer takes whole bodies and answers with these bytes. */
+    /** The peer takes whole bodies and responds with these bytes. */
     private void respond(String response) {
-        peer.on(SNAPSHOT, (head, in, out) -> {
+        peer.on(SNAPSHOT, (headers, in, out) -> {
             bodies.add(ChunkedBody.read(in));
-            out.write(RequestHead.ascii(response));
+            out.write(ReceivedHeaders.ascii(response));
         });
     }
 
-    /** The peer answers when it has read so much, and nothing more happens until the test ends. */
-    private void answerEarly(int bytes, String response) {
-        peer.on(SNAPSHOT, (head, in, out) -> {
+    /** The peer responds when it has read so much, and nothing more happens until the test ends. */
+    private void respondEarly(int bytes, String response) {
+        peer.on(SNAPSHOT, (headers, in, out) -> {
             in.readNBytes(bytes);
-            out.write(RequestHead.ascii(response));
+            out.write(ReceivedHeaders.ascii(response));
             awaitRelease();
         });
     }
@@ -141,7 +141,7 @@ class SnapshotSenderIT {
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(2);
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L));
 
-        peer.on(SNAPSHOT, (head, in, out) -> {
+        peer.on(SNAPSHOT, (headers, in, out) -> {
             throw new SocketException("crash");
         });
         failureOf(manager.sendSnapshot(snapshot(3), new ByteArrayInputStream(new byte[10]), 10));
@@ -162,7 +162,7 @@ class SnapshotSenderIT {
                 throw new OutOfMemoryError("of this test");
             }
         };
-        TestSnapshotData database = TestSnapshotData.of(10);
+        TestSnapshotData snapshotData = TestSnapshotData.of(10);
         try (TransportRuntime runtime =
                 new TransportRuntime(config().build(), reports, List.of(), coupler, MemoryBudget.unlimited())) {
             runtime.start();
@@ -170,47 +170,47 @@ class SnapshotSenderIT {
             manager.addPeer(REMOTE, List.of(peer.url()));
             manager.start();
 
-            assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, 10)))
+            assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, 10)))
                     .hasMessageEndingWith("cannot be sent: java.lang.OutOfMemoryError: of this test");
 
             expectReported(SnapshotStatus.FAILURE);
         }
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
     }
 
     @Test
-    void shouldReadOnlyWhatHasArrivedWhenADatabaseArrivesInParts() throws Exception {
+    void shouldReadOnlyWhatHasArrivedWhenSnapshotDataArrivesInParts() throws Exception {
         respond(NO_CONTENT);
         start(config());
-        ArrivingParts database = new ArrivingParts();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, 5);
+        ArrivingParts snapshotData = new ArrivingParts();
+        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, 5);
 
-        await().until(database::isAwaited);
-        database.arrive(new byte[] {1, 2, 3});
-        await().until(database::isAwaited);
-        database.arrive(new byte[] {4, 5});
-        await().until(database::isAwaited);
-        database.end();
+        await().until(snapshotData::isAwaited);
+        snapshotData.arrive(new byte[] {1, 2, 3});
+        await().until(snapshotData::isAwaited);
+        snapshotData.arrive(new byte[] {4, 5});
+        await().until(snapshotData::isAwaited);
+        snapshotData.end();
 
         expectTaken(outcome);
         assertThat(bodies).singleElement().satisfies(body -> {
             assertThat(body.isWhole()).isTrue();
             assertThat(body.bytes()).endsWith(1, 2, 3, 4, 5);
         });
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
     }
 
     @Test
     void shouldEndAtOnceWhenThePeerRefusesWhileNothingArrives() throws Exception {
-        answerEarly(1, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
+        respondEarly(1, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config());
-        ArrivingParts database = new ArrivingParts();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, 5);
+        ArrivingParts snapshotData = new ArrivingParts();
+        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, 5);
 
         assertThat(failureOf(outcome)).hasMessageContaining("500");
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         // Late bytes find nobody.
-        database.arrive(new byte[] {1, 2, 3});
+        snapshotData.arrive(new byte[] {1, 2, 3});
     }
 
     @Test
@@ -245,9 +245,9 @@ class SnapshotSenderIT {
             assertThat(body.bytes()).isEqualTo(golden);
             assertThat(body.isWhole()).isTrue();
         });
-        assertThat(peer.heads(SNAPSHOT))
+        assertThat(peer.requests(SNAPSHOT))
                 .singleElement()
-                .satisfies(head -> assertThat(head.knownFields())
+                .satisfies(headers -> assertThat(headers.knownFields())
                         .containsExactlyInAnyOrder(
                                 "Host: 127.0.0.1:" + peer.url().getPort(),
                                 "Content-Type: application/octet-stream",
@@ -295,7 +295,7 @@ class SnapshotSenderIT {
         assertThat(bodies)
                 .singleElement()
                 .satisfies(body -> assertThat(body.largestChunk()).isLessThan(rate / 10));
-        assertThat(peer.heads("POST /raft/snapshot/uploads")).isEmpty();
+        assertThat(peer.requests("POST /raft/snapshot/uploads")).isEmpty();
     }
 
     static Stream<Arguments> refusals() {
@@ -320,13 +320,13 @@ class SnapshotSenderIT {
                 + "\r\n\r\n" + body;
         start(config());
         for (int read : List.of(0, 1 << 20)) {
-            answerEarly(read, response);
-            TestSnapshotData database = TestSnapshotData.endless();
+            respondEarly(read, response);
+            TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-            assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
+            assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
                     .isInstanceOf(type);
 
-            assertThat(database.isClosed()).isTrue();
+            assertThat(snapshotData.isClosed()).isTrue();
         }
         await().until(() -> reports.removals().size() == (type.equals(RemovedMemberException.class) ? 1 : 0));
         expectReported(SnapshotStatus.FAILURE, SnapshotStatus.FAILURE);
@@ -339,55 +339,55 @@ class SnapshotSenderIT {
         start(config());
 
         assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))
-                .hasMessage("peer b2 at " + peer.url() + " answered 500 \"full\"");
+                .hasMessage("peer b2 at " + peer.url() + " responded with 500 \"full\"");
 
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldNotBelieveASuccessThatComesBeforeTheEndOfTheBody() throws Exception {
-        answerEarly(1000, NO_CONTENT);
+        respondEarly(1000, NO_CONTENT);
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
-        TestSnapshotData database = TestSnapshotData.endless();
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class);
 
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 7, 1 << 20})
     void shouldFailWhenTheConnectionIsLost(int read) throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> {
+        peer.on(SNAPSHOT, (headers, in, out) -> {
             in.readNBytes(read);
             throw new SocketException("crash");
         });
         start(config());
-        TestSnapshotData database = TestSnapshotData.endless();
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessageStartingWith("the snapshot to peer b2 at " + peer.url() + " was not sent completely: ");
 
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldFailWhenNobodyListens() throws Exception {
         manager = Transports.started(config(), reports, NOWHERE);
-        TestSnapshotData database = TestSnapshotData.endless();
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class);
 
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
-    static Stream<Arguments> badDatabases() {
+    static Stream<Arguments> badSnapshotData() {
         return Stream.of(
                 Arguments.of(
                         TestSnapshotData.of(100_000),
@@ -406,42 +406,42 @@ class SnapshotSenderIT {
     }
 
     @ParameterizedTest
-    @MethodSource("badDatabases")
-    void shouldCutTheBodyWhenTheDatabaseIsNotWhatItShouldBe(TestSnapshotData database, long size, String why)
+    @MethodSource("badSnapshotData")
+    void shouldCutTheBodyWhenTheSnapshotDataIsNotWhatItShouldBe(TestSnapshotData snapshotData, long size, String why)
             throws Exception {
         respond(NO_CONTENT);
         start(config());
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, size)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, size)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("the snapshot to peer b2 was not sent completely: " + why);
 
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         // If the connection was made at all before the failure.
-        await().until(() -> peer.heads(SNAPSHOT).size() == bodies.size());
+        await().until(() -> peer.requests(SNAPSHOT).size() == bodies.size());
         assertThat(bodies).noneMatch(ChunkedBody::isWhole);
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldFailWithoutBufferingMuchWhenThePeerStopsReading() throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
-        TestSnapshotData database = TestSnapshotData.endless();
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), database, -1)))
+        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessageContaining("TimeoutException");
 
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         // What the sockets of both ends take, and one buffer.
-        assertThat(database.position()).isLessThan(64 << 20);
+        assertThat(snapshotData.position()).isLessThan(64 << 20);
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @Test
-    void shouldFailWhenThePeerTakesAllAndDoesNotAnswer() throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> {
+    void shouldFailWhenThePeerTakesAllAndDoesNotRespond() throws Exception {
+        peer.on(SNAPSHOT, (headers, in, out) -> {
             bodies.add(ChunkedBody.read(in));
             awaitRelease();
         });
@@ -457,46 +457,46 @@ class SnapshotSenderIT {
 
     @Test
     void shouldAbortWhenThePeerIsRemoved() throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
-        TestSnapshotData database = TestSnapshotData.endless();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
-        await().until(() -> database.position() > 0);
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
+        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+        await().until(() -> snapshotData.position() > 0);
 
         manager.removePeer(REMOTE);
 
         assertThat(failureOf(outcome)).hasMessage("peer b2 was removed, or the transport was closed");
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldAbortWhenTheTransportIsClosed() throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
-        TestSnapshotData database = TestSnapshotData.endless();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
-        await().until(() -> database.position() > 0);
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
+        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+        await().until(() -> snapshotData.position() > 0);
 
         manager.close();
 
         assertThat(failureOf(outcome)).hasMessage("peer b2 was removed, or the transport was closed");
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         assertThat(reports.snapshots()).containsExactly(SnapshotStatus.FAILURE);
     }
 
     @Test
-    void shouldCloseTheDatabaseUnderItsReaderWhenThePeerIsRemoved() throws Exception {
+    void shouldCloseTheSnapshotDataUnderItsReaderWhenThePeerIsRemoved() throws Exception {
         respond(NO_CONTENT);
         start(config());
-        TestSnapshotData database = TestSnapshotData.blocking(100_000);
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
-        await().until(database::isBlocked);
+        TestSnapshotData snapshotData = TestSnapshotData.blocking(100_000);
+        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+        await().until(snapshotData::isBlocked);
 
         manager.removePeer(REMOTE);
 
         assertThat(failureOf(outcome)).hasMessage("peer b2 was removed, or the transport was closed");
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
@@ -508,8 +508,8 @@ class SnapshotSenderIT {
         start(pullConfig().peerDialect(dialect));
         int snapshots = 200;
         for (int i = 0; i < snapshots; i++) {
-            TestSnapshotData database = TestSnapshotData.of(i * 500L);
-            CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), database, -1);
+            TestSnapshotData snapshotData = TestSnapshotData.of(i * 500L);
+            CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
             int turns = i % 40 * 50;
             for (int turn = 0; turn < turns; turn++) {
                 Thread.onSpinWait();
@@ -517,7 +517,7 @@ class SnapshotSenderIT {
             manager.removePeer(REMOTE);
             manager.addPeer(REMOTE, List.of(peer.url()));
             outcome.handle((done, failure) -> null).toCompletableFuture().get(1, TimeUnit.MINUTES);
-            assertThat(database.isClosed()).isTrue();
+            assertThat(snapshotData.isClosed()).isTrue();
         }
         manager.close();
         assertThat(reports.snapshots()).hasSize(snapshots);
@@ -525,13 +525,13 @@ class SnapshotSenderIT {
 
     @Test
     void shouldLetOtherMessagesThroughWhenASnapshotStandsStill() {
-        peer.acceptStreams().on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        peer.acceptStreams().on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config().concurrentSnapshots(8));
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
         for (int i = 0; i < 8; i++) {
             manager.sendSnapshot(snapshot(i), TestSnapshotData.endless(), -1);
         }
-        await().until(() -> peer.heads(SNAPSHOT).size() == 8);
+        await().until(() -> peer.requests(SNAPSHOT).size() == 8);
 
         manager.send(heartbeat(7));
 
@@ -540,7 +540,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldFailTheNinthWhenEightAreUnderWay() throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         for (int i = 0; i < 8; i++) {
             manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
@@ -556,7 +556,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldNotWaitForTheDataToCloseWhenAQueuedSnapshotIsGivenUp() throws Exception {
-        peer.on(SNAPSHOT, (head, in, out) -> awaitRelease());
+        peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().concurrentSnapshots(1));
         manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
         InputStream slowToClose = new ByteArrayInputStream(new byte[1]) {
@@ -577,13 +577,13 @@ class SnapshotSenderIT {
     @Test
     void shouldFailWhenTheMemberIsNoPeer() throws Exception {
         start(config());
-        TestSnapshotData database = TestSnapshotData.endless();
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThat(failureOf(
-                        manager.sendSnapshot(snapshot(1).toBuilder().setTo(0xee).build(), database, -1)))
+                        manager.sendSnapshot(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, -1)))
                 .hasMessage("member ee is not a peer");
 
-        assertThat(database.isClosed()).isTrue();
+        assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
     }
 
@@ -606,17 +606,17 @@ class SnapshotSenderIT {
     }
 
     @Test
-    void shouldThrowAndLeaveTheDatabaseAloneWhenAnArgumentIsWrong() {
-        TestSnapshotData database = TestSnapshotData.endless();
+    void shouldThrowAndLeaveTheSnapshotDataAloneWhenAnArgumentIsWrong() {
+        TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThatThrownBy(() -> manager.sendSnapshot(heartbeat(1), database, -1))
+        assertThatThrownBy(() -> manager.sendSnapshot(heartbeat(1), snapshotData, -1))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("not a MsgHeartbeat with -1");
-        assertThatThrownBy(() -> manager.sendSnapshot(snapshot(1), database, -2))
+        assertThatThrownBy(() -> manager.sendSnapshot(snapshot(1), snapshotData, -2))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("not a MsgSnap with -2");
 
-        assertThat(database.isClosed()).isFalse();
+        assertThat(snapshotData.isClosed()).isFalse();
         assertThat(reports.snapshots()).isEmpty();
     }
 }

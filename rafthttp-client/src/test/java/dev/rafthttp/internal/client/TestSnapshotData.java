@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** A database of zeros that ends, fails or blocks after so many bytes, and knows whether it was closed. */
+/** Snapshot data of zeros that ends, fails or blocks after so many bytes, and knows whether it was closed. */
 final class TestSnapshotData extends InputStream {
     private final long size;
     private final @Nullable Exception failure;

@@ -229,9 +229,9 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         int available = Math.min(remaining(), length - collected);
         int needed = collected + available;
         if (needed > body.length) {
-            int room = (int) Math.min(length, Math.max(largestBody, 2L * needed));
-            charge.cover(decodedBytes + room);
-            body = Arrays.copyOf(body, room);
+            int capacity = (int) Math.min(length, Math.max(largestBody, 2L * needed));
+            charge.cover(decodedBytes + capacity);
+            body = Arrays.copyOf(body, capacity);
         }
         in.get(at, body, collected, available);
         at += available;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * goes uncompressed for as long as that moves clearly more.
  */
 public final class CompressionPolicy {
-    /** Whether data shrinks is judged by so many bytes, so that a few odd messages decide nothing. */
+    /** Whether data shrinks is decided by so many bytes, so that a few odd messages decide nothing. */
     private static final int SAMPLE_BYTES = 128 << 10;
 
     /** The bytes that pass after a sample that did not shrink: twice as many each time. */
@@ -96,7 +96,7 @@ public final class CompressionPolicy {
         long length = now - periodStartNanos;
         double rate = (double) periodBytes / length;
         if (trialPeriodsLeft > 0) {
-            judgeTrial(rate, now);
+            evaluateTrial(rate, now);
         } else if (busyNanos > length / 2 && waitNanos < busyNanos / 4 && now - nextTrialNanos >= 0) {
             compressedRate = rate;
             trialPeriodsLeft = TRIAL_PERIODS;
@@ -107,7 +107,7 @@ public final class CompressionPolicy {
         waitNanos = 0;
     }
 
-    private void judgeTrial(double rate, long now) {
+    private void evaluateTrial(double rate, long now) {
         if (rate < 1.2 * compressedRate) {
             trialPeriodsLeft = 0;
             nextTrialNanos = now + trialPauseNanos;

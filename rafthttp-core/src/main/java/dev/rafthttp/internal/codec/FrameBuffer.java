@@ -69,7 +69,7 @@ public final class FrameBuffer {
      * The most bytes that an Entry takes without its data: 3 × (1 + 10) for the numbers, 1 + 5 for the data's key and
      * length.
      */
-    private static final int ENTRY_HEAD_BYTES = 64;
+    private static final int ENTRY_HEADER_BYTES = 64;
 
     /** The size of protobuf's own buffer. A heartbeat or a vote fits into it. */
     private static final int MESSAGE_BYTES = 256;
@@ -165,7 +165,7 @@ public final class FrameBuffer {
      * @param size {@link Entry#getSerializedSize}
      */
     void putEntry(Entry entry, int size) {
-        ensureCapacity(size < REFERENCE_BYTES ? size : ENTRY_HEAD_BYTES);
+        ensureCapacity(size < REFERENCE_BYTES ? size : ENTRY_HEADER_BYTES);
         // In local variables, which the compiler keeps in registers.
         byte[] to = array;
         int at = position;
@@ -348,7 +348,7 @@ public final class FrameBuffer {
         }
     }
 
-    /** Copies what protobuf writes of a whole message. The caller has made room for it. */
+    /** Copies what protobuf writes of a whole message. The caller has ensured the capacity for it. */
     private final class Copies extends OutputStream {
         @Override
         public void write(int value) {

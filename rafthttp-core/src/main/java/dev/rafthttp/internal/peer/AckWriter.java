@@ -54,7 +54,7 @@ public final class AckWriter {
 
     private long writtenNanos;
     private long writtenDelivered;
-    private long answeredHeartbeats;
+    private long ackedHeartbeats;
     private @Nullable GroupWindow writtenWindow;
 
     AckWriter(
@@ -131,7 +131,7 @@ public final class AckWriter {
 
     private boolean isDue() {
         return timerDue
-                || receiver.linkHeartbeats() != answeredHeartbeats
+                || receiver.linkHeartbeats() != ackedHeartbeats
                 || (complete != null && hasNews())
                 || hasWindowChanged();
     }
@@ -158,13 +158,13 @@ public final class AckWriter {
         if (isFull) {
             acks.putLong(delivered).putLong(now.refused()).putLong(heartbeats);
         } else {
-            long count = Math.max(1, Math.min(heartbeats - answeredHeartbeats, MAX_ACKS));
+            long count = Math.max(1, Math.min(heartbeats - ackedHeartbeats, MAX_ACKS));
             for (int i = 0; i < count; i++) {
                 acks.putLong(delivered);
             }
         }
         timerDue = false;
-        answeredHeartbeats = heartbeats;
+        ackedHeartbeats = heartbeats;
         writtenDelivered = delivered;
         writtenNanos = clock.nanoTime();
         try {

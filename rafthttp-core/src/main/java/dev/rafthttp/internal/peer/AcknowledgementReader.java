@@ -11,7 +11,7 @@ public final class AcknowledgementReader {
     private final Consumer<Acknowledgement> acknowledged;
 
     /** The size of an acknowledgement that lists no paused groups. */
-    private final int headBytes;
+    private final int headerBytes;
 
     private ByteBuffer partial;
     private Set<Long> paused = Set.of();
@@ -19,9 +19,9 @@ public final class AcknowledgementReader {
     public AcknowledgementReader(Extensions extensions, Consumer<Acknowledgement> acknowledged) {
         this.extensions = extensions;
         this.acknowledged = acknowledged;
-        this.headBytes =
-                (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES + (extensions.hasGroups() ? GroupWindow.HEAD_BYTES : 0);
-        this.partial = ByteBuffer.allocate(headBytes);
+        this.headerBytes = (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES
+                + (extensions.hasGroups() ? GroupWindow.HEADER_BYTES : 0);
+        this.partial = ByteBuffer.allocate(headerBytes);
     }
 
     /**
@@ -33,18 +33,18 @@ public final class AcknowledgementReader {
         while (in.hasRemaining()) {
             if (!partial.put(in.get()).hasRemaining() && !expectsTail()) {
                 Acknowledgement whole = parse(partial.flip());
-                partial = partial.capacity() == headBytes ? partial.clear() : ByteBuffer.allocate(headBytes);
+                partial = partial.capacity() == headerBytes ? partial.clear() : ByteBuffer.allocate(headerBytes);
                 acknowledged.accept(whole);
             }
         }
     }
 
     private boolean expectsTail() {
-        int tail = extensions.hasGroups() && partial.position() == headBytes
-                ? GroupWindow.tailBytes(partial.getInt(headBytes - Integer.BYTES))
+        int tail = extensions.hasGroups() && partial.position() == headerBytes
+                ? GroupWindow.tailBytes(partial.getInt(headerBytes - Integer.BYTES))
                 : 0;
         if (tail > 0) {
-            partial = ByteBuffer.allocate(headBytes + tail).put(partial.flip());
+            partial = ByteBuffer.allocate(headerBytes + tail).put(partial.flip());
         }
         return tail > 0;
     }

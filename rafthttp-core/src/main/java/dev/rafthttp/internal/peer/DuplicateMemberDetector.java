@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With these rules alone, two processes would compete for ever for each stream that is lost or silent for a moment.
  * The sign of two processes is that they ask for open streams again and again, because the operating system closes the
- * streams of a process that has ended. Then the peer is contested. The process that had the streams first gets all of
+ * streams of a process that has ended. Then the peer is duplicated. The process that had the streams first gets all of
  * them. Any other process is refused while the first has a stream, and until it has not asked for one for some time. When
  * no process has been refused for a longer time, the normal rule applies again.
  *
@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  * such processes with the same host and the same URLs cannot be distinguished. Each of them may then keep some of the
  * streams.
  *
- * <p>A peer without an instance also seems contested if something between the members closes only the peer's end of a
+ * <p>A peer without an instance also seems duplicated if something between the members closes only the peer's end of a
  * stream, again and again. The peer is accepted when its older stream has been silent for too long and is closed.
  *
  * <p>All of that is a guess. If a probe has shown which process is at the peer's own URL, that process is never refused, and
  * no other one replaces its streams.
  *
- * <p>Any thread. Guarded by its own lock, which is taken when a peer asks for a stream, or posts while it is contested.
+ * <p>Any thread. Guarded by its own lock, which is taken when a peer asks for a stream, or posts while it is duplicated.
  */
 final class DuplicateMemberDetector {
     /** A member that is cut off and comes back twice asks for fewer open streams than this, on both lanes together. */
@@ -55,7 +55,7 @@ final class DuplicateMemberDetector {
 
     private int wanted;
     private long windowStartNanos;
-    private volatile boolean contested;
+    private volatile boolean duplicated;
 
     /** When a process was refused last, or lost its streams. */
     private long lastRefusalNanos;
@@ -66,7 +66,7 @@ final class DuplicateMemberDetector {
     /** When that process asked for a stream last, or lost its first one. */
     private long firstSeenNanos;
 
-    /** The digest of the instance at the peer's URL, by the last probe that was answered; null if that named none. */
+    /** The digest of the instance at the peer's URL, from the last probe that got a response; null if that named none. */
     private volatile @Nullable String provedDigest;
 
     /** A place for one stream of the peer. */
@@ -96,7 +96,7 @@ final class DuplicateMemberDetector {
     synchronized Decision decide(StreamType type, Direction direction, StreamOrigin origin) {
         long now = clock.nanoTime();
         if (now - lastRefusalNanos > WINDOW_NANOS) {
-            contested = false;
+            duplicated = false;
         }
         Slot slot = new Slot(type, direction);
         StreamOrigin present = holderOf(slot);
@@ -109,11 +109,11 @@ final class DuplicateMemberDetector {
         }
         List<Slot> losers = List.of();
         StreamOrigin rival = null;
-        if (present != null && !present.isSameProcessAs(origin) && !contested) {
+        if (present != null && !present.isSameProcessAs(origin) && !duplicated) {
             losers = want(present, now);
             rival = isProved(present) || (present.isOtherThan(origin) && isAlive(present)) ? present : null;
         }
-        if (contested) {
+        if (duplicated) {
             rival = rivalOf(origin, holderOf(slot), now);
         }
         if (rival != null) {
@@ -121,7 +121,7 @@ final class DuplicateMemberDetector {
             return new Decision(Optional.of(rival), losers);
         }
         holders.put(slot, origin);
-        if (contested) {
+        if (duplicated) {
             first = origin;
         }
         if (first != null && first.maySameProcessAs(origin)) {
@@ -130,7 +130,7 @@ final class DuplicateMemberDetector {
         return new Decision(Optional.empty(), losers);
     }
 
-    /** A probe of the peer's URL was answered, with this digest of an instance or without one. */
+    /** A probe of the peer's URL got a response, with this digest of an instance or without one. */
     void provedBy(@Nullable String digest) {
         provedDigest = digest;
     }
@@ -162,7 +162,7 @@ final class DuplicateMemberDetector {
     }
 
     /**
-     * Counts an open stream for which another process asks. If that makes the peer contested, returns the streams that
+     * Counts an open stream for which another process asks. If that makes the peer duplicated, returns the streams that
      * the first process does not have.
      */
     private List<Slot> want(StreamOrigin present, long now) {
@@ -176,8 +176,8 @@ final class DuplicateMemberDetector {
             first = winner;
             firstSeenNanos = now;
         }
-        contested = ++wanted > MAX_WANTED;
-        if (!contested) {
+        duplicated = ++wanted > MAX_WANTED;
+        if (!duplicated) {
             return List.of();
         }
         lastRefusalNanos = now;
@@ -202,12 +202,12 @@ final class DuplicateMemberDetector {
      * @return the process that has the peer's streams, so that the post is refused; empty if the post may be taken
      */
     Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
-        return contested && !isProved(origin) ? openRivalOf(origin) : Optional.empty();
+        return duplicated && !isProved(origin) ? openRivalOf(origin) : Optional.empty();
     }
 
     private synchronized Optional<StreamOrigin> openRivalOf(StreamOrigin origin) {
         long now = clock.nanoTime();
-        if (!contested || now - lastRefusalNanos > WINDOW_NANOS) {
+        if (!duplicated || now - lastRefusalNanos > WINDOW_NANOS) {
             return Optional.empty();
         }
         return Optional.ofNullable(rivalOf(origin, null, now));
@@ -232,6 +232,6 @@ final class DuplicateMemberDetector {
 
     @Override
     public synchronized String toString() {
-        return (contested ? "contested: " : "not contested: ") + holders;
+        return (duplicated ? "duplicated: " : "not duplicated: ") + holders;
     }
 }

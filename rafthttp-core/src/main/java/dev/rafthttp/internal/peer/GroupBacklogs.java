@@ -50,7 +50,7 @@ final class GroupBacklogs {
         DROPPED,
         /** It is counted when Raft has taken it. */
         WAITING,
-        /** The same, and no further one may be read before {@link #hasRoom}. */
+        /** The same, and no further one may be read before {@link #hasSpace}. */
         FULL
     }
 
@@ -69,7 +69,7 @@ final class GroupBacklogs {
     private @Nullable Set<Long> published;
 
     private long bytes;
-    private @Nullable StreamReceiver waitingForRoom;
+    private @Nullable StreamReceiver waitingForSpace;
 
     // Also read without the lock.
     private volatile boolean isEmpty = true;
@@ -236,7 +236,7 @@ final class GroupBacklogs {
         if (resumes) {
             pausedChanged.run();
         }
-        lookForRoom();
+        lookForSpace();
         return next == null ? null : next.envelope;
     }
 
@@ -245,26 +245,26 @@ final class GroupBacklogs {
      *
      * @throws dev.rafthttp.PeerUnreachableException if the stream has been closed
      */
-    boolean hasRoom(StreamReceiver stream) {
+    boolean hasSpace(StreamReceiver stream) {
         if (!isFull) {
             return true;
         }
         synchronized (this) {
             // Within the lock, so that a stream that was replaced never takes the place of the newer one.
             stream.failIfClosed();
-            waitingForRoom = isFull ? stream : null;
+            waitingForSpace = isFull ? stream : null;
             return !isFull;
         }
     }
 
     /** Lets the stream go on if there is memory again. Also called from time to time, because others share the budget. */
-    void lookForRoom() {
+    void lookForSpace() {
         StreamReceiver waiting = null;
         synchronized (this) {
             settleCharge();
             if (!isFull) {
-                waiting = waitingForRoom;
-                waitingForRoom = null;
+                waiting = waitingForSpace;
+                waitingForSpace = null;
             }
         }
         if (waiting != null) {

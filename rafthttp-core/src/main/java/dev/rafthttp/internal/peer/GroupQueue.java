@@ -62,17 +62,17 @@ public final class GroupQueue {
     }
 
     /** A large message counts as a quarter of the space, so that it is accepted when little else waits. */
-    private long roomFor(long size) {
+    private long spaceFor(long size) {
         return Math.min(size, maxBytes / 4);
     }
 
-    /** Adds a message, or returns false if its group has no room for it. */
+    /** Adds a message, or returns false if its group has no space for it. */
     public boolean offer(Envelope envelope) {
-        long room = roomFor(sizeOf(envelope));
+        long space = spaceFor(sizeOf(envelope));
         synchronized (this) {
             Flow flow = flows.get(envelope.group());
-            long own = flow == null ? room : flow.bytes + room;
-            if (own > maxBytes - bytes - room || (flow != null && flow.queue.size() >= maxMessagesOfGroup)) {
+            long own = flow == null ? space : flow.bytes + space;
+            if (own > maxBytes - bytes - space || (flow != null && flow.queue.size() >= maxMessagesOfGroup)) {
                 return false;
             }
             if (flow == null) {
@@ -81,7 +81,7 @@ public final class GroupQueue {
             flow.queue.add(envelope);
             flow.hasGrown |= flow.queue.size() > SMALL_MESSAGES;
             flow.bytes = own;
-            bytes += room;
+            bytes += space;
             messages = messages + 1;
             return true;
         }
@@ -124,8 +124,8 @@ public final class GroupQueue {
     private Envelope take(Flow flow, long size) {
         Envelope next = flow.queue.remove();
         flow.deficit -= size;
-        flow.bytes -= roomFor(size);
-        bytes -= roomFor(size);
+        flow.bytes -= spaceFor(size);
+        bytes -= spaceFor(size);
         if (flow.queue.isEmpty()) {
             active.remove();
             flows.remove(flow.group);

@@ -22,10 +22,10 @@ public record GroupWindow(long read, int size, int slots, Set<Long> paused) {
     static final int MAX_PAUSED = 4096;
 
     /** The size on the wire without the paused groups. */
-    static final int HEAD_BYTES = Long.BYTES + 3 * Integer.BYTES;
+    static final int HEADER_BYTES = Long.BYTES + 3 * Integer.BYTES;
 
     /** The most bytes on the wire. */
-    public static final int MAX_BYTES = HEAD_BYTES + MAX_PAUSED * Long.BYTES;
+    public static final int MAX_BYTES = HEADER_BYTES + MAX_PAUSED * Long.BYTES;
 
     /** Instead of the number of paused groups: they are the same as before. */
     private static final int UNCHANGED = -1;
@@ -38,7 +38,7 @@ public record GroupWindow(long read, int size, int slots, Set<Long> paused) {
     @SuppressWarnings("ReferenceEquality") // a change makes a new set
     public ByteBuffer encode(@Nullable GroupWindow before) {
         boolean isUnchanged = before != null && before.paused == paused;
-        ByteBuffer out = ByteBuffer.allocate(HEAD_BYTES + (isUnchanged ? 0 : paused.size() * Long.BYTES));
+        ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + (isUnchanged ? 0 : paused.size() * Long.BYTES));
         out.putLong(read).putInt(size).putInt(slots).putInt(isUnchanged ? UNCHANGED : paused.size());
         if (!isUnchanged) {
             paused.stream().sorted().forEach(out::putLong);
@@ -47,9 +47,9 @@ public record GroupWindow(long read, int size, int slots, Set<Long> paused) {
     }
 
     /**
-     * How many bytes follow a head.
+     * How many bytes follow the header.
      *
-     * @param count the last field of the head
+     * @param count the last field of the header
      * @throws PeerUnreachableException if that is out of its range
      */
     static int tailBytes(int count) {
@@ -66,8 +66,8 @@ public record GroupWindow(long read, int size, int slots, Set<Long> paused) {
      * @throws PeerUnreachableException if they are none
      */
     public static GroupWindow decode(ByteBuffer in, Set<Long> before) {
-        if (in.remaining() < HEAD_BYTES) {
-            throw impossible(in.remaining() + " bytes: expected at least " + HEAD_BYTES);
+        if (in.remaining() < HEADER_BYTES) {
+            throw impossible(in.remaining() + " bytes: expected at least " + HEADER_BYTES);
         }
         long read = in.getLong();
         int size = in.getInt();

@@ -32,7 +32,7 @@ final class GroupWriter {
     private final FrameEncoder frames;
     private final PeerStats stats;
     private final Lane lane;
-    private final Tally tally;
+    private final MessageCounter counter;
     private final Queue<Envelope> polled = new ArrayDeque<>();
 
     /** The MsgSnap that the receiver has not read yet, in order. */
@@ -48,16 +48,16 @@ final class GroupWriter {
 
     /** Counts a message that has been encoded. */
     @FunctionalInterface
-    interface Tally {
+    interface MessageCounter {
         void add(MessageType type, long bytes);
     }
 
-    GroupWriter(GroupQueue queue, FrameEncoder frames, PeerStats stats, Lane lane, Tally tally) {
+    GroupWriter(GroupQueue queue, FrameEncoder frames, PeerStats stats, Lane lane, MessageCounter counter) {
         this.queue = queue;
         this.frames = frames;
         this.stats = stats;
         this.lane = lane;
-        this.tally = tally;
+        this.counter = counter;
     }
 
     /** Whether messages wait, perhaps for the receiver. */
@@ -89,7 +89,7 @@ final class GroupWriter {
         MessageType type = envelope.message().getType();
         long before = batch.size();
         position += GroupFrames.cost(groups.encode(envelope.group(), envelope.message(), batch));
-        tally.add(type, batch.size() - before);
+        counter.add(type, batch.size() - before);
         if (type == MessageType.MsgSnap) {
             snapshots.add(new Unread(envelope, position));
         }

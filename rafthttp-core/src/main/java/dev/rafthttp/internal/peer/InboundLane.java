@@ -133,7 +133,7 @@ final class InboundLane {
     }
 
     void tick(long nowNanos, boolean mayCut) {
-        groups.lookForRoom();
+        groups.lookForSpace();
         StreamReceiver receiver = open();
         if (receiver != null) {
             receiver.tick(nowNanos, mayCut);

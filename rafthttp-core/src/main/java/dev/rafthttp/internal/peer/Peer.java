@@ -529,7 +529,7 @@ public final class Peer {
         return duplicates.rivalOfPost(origin);
     }
 
-    /** The peer has answered a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
+    /** The peer has responded to a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
     public void provedBy(@Nullable String instanceDigest) {
         duplicates.provedBy(instanceDigest);
     }

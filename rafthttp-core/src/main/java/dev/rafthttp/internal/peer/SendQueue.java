@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Messages that wait for one consumer. Bounded in number and in bytes. Urgent messages come before bulk.
  *
  * <p>Any thread may offer. One thread at a time may poll and release. One atomic word holds the number and the bytes.
- * An offer changes it only if both stay within their bounds, so a refused message never takes room from a message that
+ * An offer changes it only if both stay within their bounds, so a refused message never takes space from a message that
  * another thread offers at the same time.
  *
  * <p>After an offer, the sender checks whether a thread is draining. After a drain, its thread checks whether something
@@ -49,13 +49,13 @@ public final class SendQueue {
     private final Queue<Message> bulk = new MpscUnboundedAtomicArrayQueue<>(CHUNK);
     private final AtomicLong occupancy = new AtomicLong();
 
-    /** Bulk messages that wait for room, in order. Guarded by its own lock. */
+    /** Bulk messages that wait for space, in order. Guarded by its own lock. */
     private final Queue<Waiting> held = new ArrayDeque<>();
 
     /** The same for urgent ones, under the same lock. */
     private final Queue<Waiting> heldUrgent = new ArrayDeque<>();
 
-    /** How many messages wait for room, including those that are about to be added to {@link #held}. */
+    /** How many messages wait for space, including those that are about to be added to {@link #held}. */
     private final AtomicInteger waiting = new AtomicInteger();
 
     // Owned by the consumer.
@@ -79,13 +79,13 @@ public final class SendQueue {
         }
     }
 
-    /** A message that waits for room. */
+    /** A message that waits for space. */
     private record Waiting(Message message, int bytes, MessageClass messageClass, CompletableFuture<Void> queued) {}
 
     /**
      * @param maxMessages 1 to 2^20
      * @param maxBytes 1 to 2^39. A message that is larger than bulk may be counts only as much as bulk may have. So it
-     *     is accepted when nothing else waits, and still leaves room for urgent messages
+     *     is accepted when nothing else waits, and still leaves space for urgent messages
      * @param reserveForUrgent whether bulk leaves a quarter of the bounds free
      */
     public SendQueue(int maxMessages, long maxBytes, boolean reserveForUrgent) {
@@ -97,7 +97,7 @@ public final class SendQueue {
     }
 
     /**
-     * Adds a message, or returns false if there is no room for it.
+     * Adds a message, or returns false if there is no space for it.
      *
      * @param bytes its {@link DecodedSize#weight}
      */
@@ -105,12 +105,12 @@ public final class SendQueue {
         boolean isBulk = messageClass == MessageClass.BULK;
         int messageLimit = isBulk ? maxBulkMessages : maxMessages;
         long byteLimit = isBulk ? maxBulkBytes : maxBytes;
-        long room = roomOf(bytes);
+        long space = spaceOf(bytes);
         long before;
         long after;
         do {
             before = occupancy.get();
-            after = before + room;
+            after = before + space;
             if (messagesIn(after) > messageLimit || bytesIn(after) > byteLimit) {
                 return false;
             }
@@ -121,8 +121,8 @@ public final class SendQueue {
     }
 
     /**
-     * Adds a message as soon as there is room, after the messages of its class that already wait for room. Their number is bounded
-     * by the callers: a stream is not read until its last message has been added.
+     * Adds a message as soon as there is space, after the messages of its class that already wait for space. Their
+     * number is bounded by the callers: a stream is not read until its last message has been added.
      *
      * @return {@link RaftCallback#TAKEN} if the message has been added; otherwise a stage that is completed when it has
      *     been
@@ -132,7 +132,7 @@ public final class SendQueue {
             return RaftCallback.TAKEN;
         }
         CompletableFuture<Void> queued = new CompletableFuture<>();
-        // This thread first counts the message, then looks for room. The consumer first makes room, then reads the
+        // This thread first counts the message, then looks for space. The consumer first makes space, then reads the
         // count. One of the two therefore sees the other.
         waiting.incrementAndGet();
         synchronized (held) {
@@ -143,7 +143,7 @@ public final class SendQueue {
         return queued;
     }
 
-    /** Adds messages that wait, as long as there is room. Any thread. */
+    /** Adds messages that wait, as long as there is space. Any thread. */
     private void admit() {
         List<CompletableFuture<Void>> added = new ArrayList<>();
         synchronized (held) {
@@ -165,7 +165,7 @@ public final class SendQueue {
 
     /**
      * Takes the next message: the oldest urgent one, or the oldest bulk one if there is no urgent one; null if there is
-     * none. Its room is not free before {@link #release}.
+     * none. Its space is not free before {@link #release}.
      */
     public @Nullable Message poll() {
         return poll(true);
@@ -178,12 +178,12 @@ public final class SendQueue {
             next = bulk.poll();
         }
         if (next != null) {
-            polled += roomOf(DecodedSize.weight(next));
+            polled += spaceOf(DecodedSize.weight(next));
         }
         return next;
     }
 
-    /** Frees the room of the messages that were polled since the last call. */
+    /** Frees the space of the messages that were polled since the last call. */
     public void release() {
         occupancy.addAndGet(-polled);
         left.setRelease(left.getPlain() + messagesIn(polled));
@@ -211,13 +211,13 @@ public final class SendQueue {
         return left.getAcquire();
     }
 
-    /** How many messages wait for room. */
+    /** How many messages wait for space. */
     int waiting() {
         return waiting.get();
     }
 
     /** What a message adds to the word: one message, and its bytes. */
-    private long roomOf(int bytes) {
+    private long spaceOf(int bytes) {
         return (1L << COUNT_SHIFT) + Math.min(bytes, maxBulkBytes);
     }
 

@@ -100,7 +100,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** The peer answered, and has not taken the snapshot. */
+    /** The peer responded, and has not taken the snapshot. */
     public void refused(RaftTransportException cause) {
         if (end()) {
             urls.unreachable(url);

@@ -19,7 +19,7 @@ final class StreamCounters {
     private long delivered;
     private long refused;
     private long heartbeatsSent;
-    private long heartbeatsAnswered;
+    private long heartbeatsAcked;
 
     /** When the last link heartbeats were sent, by their number. */
     private final long[] heartbeatNanos = new long[TIMED_HEARTBEATS];
@@ -59,7 +59,7 @@ final class StreamCounters {
     /**
      * The other end has sent an acknowledgement.
      *
-     * @return the round trip of the oldest link heartbeat that this answers, in nanoseconds; 0 if it answers none
+     * @return the round trip of the oldest link heartbeat that this acknowledges, in nanoseconds; 0 if there is none
      * @throws PeerUnreachableException if a number is impossible
      */
     long acknowledged(Acknowledgement ack, long nowNanos) {
@@ -71,7 +71,7 @@ final class StreamCounters {
         }
         if (ack.refused() < refused
                 || ack.refused() > sent - total
-                || ack.linkHeartbeats() < heartbeatsAnswered
+                || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
             throw new PeerUnreachableException("impossible acknowledgement " + ack + ": " + sent + " messages and "
                     + heartbeatsSent + " link heartbeats were sent");
@@ -79,11 +79,9 @@ final class StreamCounters {
         stats.delivered(lane, total - delivered);
         delivered = total;
         refused = ack.refused();
-        long oldest = Math.max(heartbeatsAnswered, heartbeatsSent - TIMED_HEARTBEATS);
-        heartbeatsAnswered = ack.linkHeartbeats();
-        return oldest < heartbeatsAnswered
-                ? Math.max(1, nowNanos - heartbeatNanos[(int) (oldest % TIMED_HEARTBEATS)])
-                : 0;
+        long oldest = Math.max(heartbeatsAcked, heartbeatsSent - TIMED_HEARTBEATS);
+        heartbeatsAcked = ack.linkHeartbeats();
+        return oldest < heartbeatsAcked ? Math.max(1, nowNanos - heartbeatNanos[(int) (oldest % TIMED_HEARTBEATS)]) : 0;
     }
 
     /** How many messages are in doubt if the stream closes now. */

@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamReceiver implements FrameDecoder.FrameSink {
     /**
-     * How many link heartbeats may come within a second. A peer sends a few per second, and this receiver must answer each. A flood
-     * of them costs a core. HTTP/2 servers limit pings for the same reason (CVE-2019-9512). When a connection that hung goes on, those
-     * of an hour may come at once.
+     * How many link heartbeats may come within a second. A peer sends a few per second, and this receiver must respond
+     * to each. A flood of them costs a core. HTTP/2 servers limit pings for the same reason (CVE-2019-9512). When a
+     * connection that hung goes on, those of an hour may come at once.
      */
     private static final int MOST_LINK_HEARTBEATS = 10_000;
 
@@ -159,7 +159,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      *     it offers the remaining bytes of {@code in} again
      * @throws CorruptFrameException if the bytes are not frames
      * @throws FrameTooLargeException if a frame is above the limit, or would be after it is decoded
-     * @throws MemoryLimitException if there is no room for the frame beside everything else that is being received
+     * @throws MemoryLimitException if there is no memory for the frame beside everything else that is being received
      * @throws PeerUnreachableException if the stream has been closed
      */
     public boolean receive(ByteBuffer in) {
@@ -167,7 +167,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         begin();
         failIfClosed();
         hasYielded = false;
-        if (!readable || held || (groups != null && !groups.hasRoom(this)) || !permit.take(this)) {
+        if (!readable || held || (groups != null && !groups.hasSpace(this)) || !permit.take(this)) {
             return false;
         }
         long heartbeats = linkHeartbeats.getPlain();

@@ -145,7 +145,7 @@ public final class Protocol {
     /** 403, on a post. */
     public static final String POST_FROM_REMOVED_MEMBER = "cannot process message from removed member";
     /** 503. Another process uses the sender's member ID, too. */
-    public static final String MEMBER_CONTESTED = "two processes say that they are this member";
+    public static final String DUPLICATE_MEMBER = "two processes say that they are this member";
 
     private Protocol() {}
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * what they mean to the sender. The words are those of etcd's handlers.
  *
  * <p>WIRE: 403 on a post says that its sender has been removed, and etcd then stops. So no message to which
- * {@link MessageRules} object is answered with 403, not even where a removed member is the {@code from} of what another
- * member forwards. etcd itself answers 500 to a foreign {@code to}, and closes the connection. To the sender all of these
+ * {@link MessageRules} object gets status 403, not even where a removed member is the {@code from} of what another
+ * member forwards. etcd itself responds with 500 to a foreign {@code to}, and closes the connection. To the sender all of these
  * are failed posts, and the connection is kept.
  */
 public enum Refusal {
@@ -41,7 +41,7 @@ public enum Refusal {
     SENDER_NOT_FOUND(404, Protocol.SENDER_NOT_FOUND),
     PEER_UNREACHABLE(503, "peer unreachable"),
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
-    MEMBER_CONTESTED(503, Protocol.MEMBER_CONTESTED),
+    DUPLICATE_MEMBER(503, Protocol.DUPLICATE_MEMBER),
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
     // WIRE: etcd never encodes a body, and takes an encoded one for what it is not.
     BODY_ENCODED(415, "Unsupported Media Type"),
@@ -163,13 +163,13 @@ public enum Refusal {
         return Meaning.UNREACHABLE;
     }
 
-    private boolean isSaidBy(Asked asked, String answered) {
+    private boolean isSaidBy(Asked asked, String body) {
         return switch (this) {
             // The words do not matter.
             case REMOVED_MEMBER -> asked == Asked.STREAM;
             case POST_TOO_LARGE -> true;
-            case POST_FROM_REMOVED_MEMBER -> asked == Asked.POST && words.equals(answered);
-            default -> words.equals(answered);
+            case POST_FROM_REMOVED_MEMBER -> asked == Asked.POST && words.equals(body);
+            default -> words.equals(body);
         };
     }
 
@@ -198,7 +198,7 @@ public enum Refusal {
                 .findFirst();
     }
 
-    /** The refusal with which a member passes on what another member has answered; empty if none says it. */
+    /** The refusal with which a member passes on another member's response; empty if none says it. */
     public static Optional<Refusal> of(Asked asked, Throwable cause) {
         if (cause instanceof RemovedMemberException) {
             return Optional.of(asked == Asked.STREAM ? REMOVED_MEMBER : POST_FROM_REMOVED_MEMBER);

@@ -280,7 +280,7 @@ public class PeerStats {
         listeners.tell(each -> each.versionAnnounced(version));
     }
 
-    /** A link heartbeat of a stream was answered. */
+    /** A link heartbeat of a stream got a response. */
     public void roundTrip(StreamType type, long nanos) {
         if (!hasStreamRoundTrips) {
             hasStreamRoundTrips = true;
@@ -318,7 +318,7 @@ public class PeerStats {
         }
     }
 
-    /** The peer answered a post, and has not taken its message. */
+    /** The peer responded to a post, and has not taken its message. */
     public void postRefused(Message m, RaftTransportException cause) {
         postRefused(Envelope.NO_GROUP, m, cause);
     }
@@ -332,7 +332,7 @@ public class PeerStats {
     }
 
     /**
-     * A post was not answered.
+     * A post got no response.
      *
      * @param begun whether a part of it may have been written
      */
@@ -408,7 +408,7 @@ public class PeerStats {
     }
 
     /**
-     * The peer answered, and has not taken a snapshot.
+     * The peer responded, and has not taken a snapshot.
      *
      * @param bytes how many were handed to the network
      */
@@ -441,7 +441,7 @@ public class PeerStats {
         listeners.tellMessages(Direction.INBOUND, lane, type, messages, bytes);
     }
 
-    /** A message of the peer is dropped instead of given to Raft. A refused post is logged where it is answered. */
+    /** A message of the peer is dropped instead of given to Raft. A refused post is logged where the response is sent. */
     public void droppedReceived(Lane lane, Message m, DropReason reason) {
         droppedReceived(lane, Envelope.NO_GROUP, m, reason);
     }
@@ -464,7 +464,7 @@ public class PeerStats {
         }
     }
 
-    /** Raft failed to take a message of the peer. A failed post is logged where it is answered. */
+    /** Raft failed to take a message of the peer. A failed post is logged where the response is sent. */
     public void processFailed(Lane lane, MessageType type, Throwable failure) {
         listeners.tell(each -> each.processFailed(lane, type));
         long suppressed = lane == Lane.PIPELINE ? -1 : processLog.acquire();

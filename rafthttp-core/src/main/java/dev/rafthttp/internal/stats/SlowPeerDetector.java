@@ -98,7 +98,7 @@ final class SlowPeerDetector {
         this.evaluatedNanos = nowNanos;
     }
 
-    /** A link heartbeat or probe was answered. */
+    /** A link heartbeat or probe got a response. */
     synchronized void roundTrip(Lane lane, long nanos) {
         lanes[lane.ordinal()].roundTrips.record(nanos);
     }

@@ -5,8 +5,8 @@ package dev.rafthttp.internal.util;
  * {@code OutOfMemoryError}:
  *
  * <ul>
- *   <li>While the bytes of one stream or request are collected, decoded or answered, the error ends only that stream or
- *       request. The collected bytes are released. The stream is closed, or the request is answered 503 or its
+ *   <li>While the bytes of one stream or request are collected, decoded or handled, the error ends only that stream or
+ *       request. The collected bytes are released. The stream is closed, or the request gets status 503 or its
  *       connection closed. A line is logged.
  *   <li>While Raft or a queue takes a message, and everywhere else, nobody knows what was half done. The stream or request ends as well. The
  *       error then goes to the thread's uncaught exception handler, where the user decides. The executables end their

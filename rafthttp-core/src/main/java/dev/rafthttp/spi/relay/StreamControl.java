@@ -38,7 +38,7 @@ public interface StreamControl {
     void flush(Envelope envelope);
 
     /**
-     * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, the message waits for room
+     * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, the message waits for space
      * instead of being dropped. It waits at most until the stream to the peer closes and the next dial fails.
      *
      * @return {@code RaftCallback.TAKEN} if the message has been queued or dropped; otherwise a stage that is completed

@@ -23,7 +23,7 @@ public interface StreamCoupler extends TransportListener {
     /** The coupler for a Raft node. Every stream is dialled and accepted as soon as possible. */
     StreamCoupler NONE = new StreamCoupler() {};
 
-    /** A peer's request for a stream. Any thread may answer. Only the first response counts. */
+    /** A peer's request for a stream. Any thread may respond. Only the first response counts. */
     interface StreamRequest {
         /** Opens the stream. */
         void accept();

@@ -177,7 +177,7 @@ class BlockDecoderTest {
     }
 
     @Test
-    void shouldRefuseABlockBeforeItIsDecompressedWhenTheBudgetHasNoRoom() {
+    void shouldRefuseABlockBeforeItIsDecompressedWhenTheBudgetHasNoSpace() {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(1, 20_000))));
         try (BlockDecoder decoder = decoder(new MemoryBudget(1))) {

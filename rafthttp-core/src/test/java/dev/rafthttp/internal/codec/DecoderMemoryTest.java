@@ -20,9 +20,9 @@ class DecoderMemoryTest {
     private static final FrameLimits LIMITS = new FrameLimits(512 << 20);
 
     private static final int ANNOUNCED = 500 << 20;
-    private static final int FRAME_HEAD = Long.BYTES;
+    private static final int FRAME_HEADER = Long.BYTES;
 
-    /** The 64 KiB that a body is given at once, and room for classes that are loaded on the way. */
+    /** The 64 KiB that a body is given at once, and space for classes that are loaded on the way. */
     private static final long LITTLE = 1 << 20;
 
     /** Bytes that announce a frame of 500 MiB, or the highest number of entries. */
@@ -149,16 +149,16 @@ class DecoderMemoryTest {
             RecordingSink sink = new RecordingSink();
             for (int i = 0; i < STREAMS; i++) {
                 FrameDecoder decoder = newMessageDecoder();
-                ByteBuffer head =
-                        ByteBuffer.allocate(FRAME_HEAD + ARRIVED_BYTES).putLong(0, ANNOUNCED);
-                decoder.decode(head, sink);
+                ByteBuffer header =
+                        ByteBuffer.allocate(FRAME_HEADER + ARRIVED_BYTES).putLong(0, ANNOUNCED);
+                decoder.decode(header, sink);
                 waiting.add(decoder);
             }
             FrameDecoder decoder = newMessageDecoder();
             byte[] piece = new byte[32 << 10];
             int delivered = 0;
             for (int i = 0; i < MESSAGES; i++) {
-                decoder.decode(ByteBuffer.allocate(FRAME_HEAD).putLong(0, MESSAGE_BYTES), sink);
+                decoder.decode(ByteBuffer.allocate(FRAME_HEADER).putLong(0, MESSAGE_BYTES), sink);
                 // One unknown field: key, length, and zeros to the end.
                 decoder.decode(ByteBuffer.wrap(HexFormat.of().parseHex("7a" + "fbffff02")), sink);
                 for (int left = MESSAGE_BYTES - 5; left > 0; left -= piece.length) {

@@ -54,7 +54,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldRefuseMoreEntriesThanTheLimitHasRoomForWhenTheyAreAnnounced() {
+    void shouldRefuseMoreEntriesThanTheLimitHasSpaceForWhenTheyAreAnnounced() {
         MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS, budget);
 
         assertThatThrownBy(() -> decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(1_000_000))), sink))
@@ -79,7 +79,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldRefuseTheFirstBodyForWhichAllOthersLeaveNoRoom() {
+    void shouldRefuseTheFirstBodyForWhichAllOthersLeaveNoSpace() {
         List<FrameDecoder> waiting = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
@@ -93,7 +93,7 @@ class DecodingBudgetTest {
                 .isInstanceOf(MemoryLimitException.class)
                 .hasMessageMatching(
                         "memory limit exceeded, \\d+ more bytes do not fit: all that is being received has \\d+ of at most 12582912 bytes");
-        // A small message needs no room.
+        // A small message needs no budget.
         new MessageDecoder(LIMITS, budget)
                 .decode(frame(Message.newBuilder().setTerm(1).build().toByteString()), sink);
         assertThat(sink.messages()).hasSize(1);
@@ -121,7 +121,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldGiveBackTheRoomOfAMessageWhenTheSinkHasTakenIt() {
+    void shouldGiveBackTheSpaceOfAMessageWhenTheSinkHasTakenIt() {
         FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
 
         decoder.decode(frame(large()), sink);
@@ -131,7 +131,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldKeepTheRoomOfAMessageUntilTheSinkThatHeldItIsReadOn() {
+    void shouldKeepTheSpaceOfAMessageUntilTheSinkThatHeldItIsReadOn() {
         FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
         ByteBuffer two = ByteBuffer.allocate(2 * (Long.BYTES + large().size()));
         two.put(frame(large())).put(frame(large())).flip();
@@ -157,7 +157,7 @@ class DecodingBudgetTest {
     }
 
     @Test
-    void shouldGiveBackTheRoomOfAMessageThatIsHeldWhenTheDecoderIsClosed() {
+    void shouldGiveBackTheSpaceOfAMessageThatIsHeldWhenTheDecoderIsClosed() {
         FrameDecoder decoder = new MsgAppV2Decoder(2, 1, LIMITS, budget);
         ByteString body = large();
         ByteBuffer cut = ByteBuffer.allocate(1 + Long.BYTES + body.size() / 2);

@@ -95,8 +95,8 @@ class EntryReaderTest {
     }
 
     private @Nullable Entry read(byte[] bytes, boolean direct) {
-        int room = BEFORE + bytes.length + AFTER;
-        ByteBuffer buffer = direct ? ByteBuffer.allocateDirect(room) : ByteBuffer.allocate(room);
+        int capacity = BEFORE + bytes.length + AFTER;
+        ByteBuffer buffer = direct ? ByteBuffer.allocateDirect(capacity) : ByteBuffer.allocate(capacity);
         buffer.put(BEFORE, bytes);
         Entry entry = reader.read(buffer, BEFORE, bytes.length);
         assertThat(buffer.position()).isZero();

@@ -101,7 +101,7 @@ final class FuzzedStream {
         return new Outcome(sink.frames(), error, isAtBoundary);
     }
 
-    /** Some messages are held, as while Raft has no room: then the rest of the piece is given again. */
+    /** Some messages are held, as while Raft has no capacity: then the rest of the piece is given again. */
     private static void decodeInPieces(byte[] input, FrameDecoder decoder, RecordingSink sink) {
         FrameSink holding = new FrameSink() {
             @Override

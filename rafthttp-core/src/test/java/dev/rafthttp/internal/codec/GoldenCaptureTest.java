@@ -82,9 +82,9 @@ class GoldenCaptureTest {
 
     @ParameterizedTest
     @MethodSource("dev.rafthttp.internal.codec.GoldenCapture#snapshots")
-    void shouldKeepMessageAndDatabaseWhenSnapshot(GoldenCapture capture) {
-        int databaseBytes = capture.json().get("databaseBytes").getAsInt();
-        int frameBytes = capture.bytes().length - databaseBytes;
+    void shouldKeepMessageAndSnapshotDataWhenSnapshot(GoldenCapture capture) {
+        int snapshotDataBytes = capture.json().get("databaseBytes").getAsInt();
+        int frameBytes = capture.bytes().length - snapshotDataBytes;
         MessageDecoder decoder = new MessageDecoder(new FrameLimits(64 << 20), MemoryBudget.unlimited());
         RecordingSink sink = new RecordingSink();
 
@@ -92,12 +92,12 @@ class GoldenCaptureTest {
 
         assertThat(decoder.isAtFrameBoundary()).isTrue();
         assertThat(GoldenJson.of(sink.messages().get(0))).isEqualTo(capture.message());
-        ByteString database = capture.byteString().substring(frameBytes);
-        assertThat(GoldenJson.sha256(database))
+        ByteString snapshotData = capture.byteString().substring(frameBytes);
+        assertThat(GoldenJson.sha256(snapshotData))
                 .isEqualTo(capture.json().get("databaseSha256").getAsString());
         FrameBuffer buffer = new FrameBuffer();
         new MessageEncoder().encode(sink.messages().get(0), buffer);
-        assertThat(Wire.drain(buffer).concat(database)).isEqualTo(capture.byteString());
+        assertThat(Wire.drain(buffer).concat(snapshotData)).isEqualTo(capture.byteString());
     }
 
     private static RecordingSink decode(GoldenCapture capture) {

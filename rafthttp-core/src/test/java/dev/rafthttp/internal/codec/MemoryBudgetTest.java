@@ -48,7 +48,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldNameLimitAndUseWhenThereIsNoRoom() {
+    void shouldNameLimitAndUseWhenThereIsNoSpace() {
         MemoryBudget.Charge other = budget.open();
         other.cover(8L * FREE);
         MemoryBudget.Charge charge = budget.open();
@@ -152,7 +152,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void shouldHaveRoomForAsLargeAPostWhenTheSenderIsNotProved() {
+    void shouldHaveSpaceForAsLargeAPostWhenTheSenderIsNotProved() {
         assertThatNoException()
                 .isThrownBy(() -> budget.shareOf(Optional.empty()).open().cover(6L * FREE));
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** Which count is written at which time. Time is virtual, and the output has room only when the test says so. */
+/** Which count is written at which time. Time is virtual, and the output has space only when the test says so. */
 class AckWriterTest {
     private static final Duration FLOWING = Duration.ofMillis(100);
     private static final Duration IDLE = Duration.ofMillis(500);
@@ -44,7 +44,7 @@ class AckWriterTest {
         private final List<Long> written = new ArrayList<>();
         private final AtomicBoolean inUse = new AtomicBoolean();
         private volatile boolean overlapped;
-        private boolean hasRoom = true;
+        private boolean hasSpace = true;
         private Runnable waiting = () -> {};
         private Consumer<ByteBuffer> before = buffer -> {};
         private boolean failing;
@@ -53,7 +53,7 @@ class AckWriterTest {
         public void write(ByteBuffer bytes, StreamSink.WriteCompletion ended) {
             before.accept(bytes);
             overlapped |= !inUse.compareAndSet(false, true);
-            if (hasRoom) {
+            if (hasSpace) {
                 end(bytes, ended);
             } else {
                 waiting = () -> end(bytes, ended);
@@ -72,9 +72,9 @@ class AckWriterTest {
             ended.succeeded();
         }
 
-        /** Ends the write that waits for room. */
-        void makeRoom() {
-            hasRoom = true;
+        /** Ends the write that waits for space. */
+        void makeSpace() {
+            hasSpace = true;
             waiting.run();
         }
     }
@@ -121,7 +121,7 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldAnswerOnlySoManyLinkHeartbeatsOneByOneWhenAFloodOfThemComes() {
+    void shouldRespondToOnlySoManyLinkHeartbeatsOneByOneWhenAFloodOfThemComes() {
         receiveLinkHeartbeats(10_000);
 
         assertThat(out.written).hasSize(16);
@@ -145,22 +145,22 @@ class AckWriterTest {
     }
 
     @Test
-    void shouldWriteTheNewestCountOnlyWhenThereWasNoRoomForOlderOnes() {
-        out.hasRoom = false;
+    void shouldWriteTheNewestCountOnlyWhenThereWasNoSpaceForOlderOnes() {
+        out.hasSpace = false;
         for (int i = 0; i < 5; i++) {
             receiveMessages(1);
             pass(FLOWING);
         }
         assertThat(out.written).isEmpty();
 
-        out.makeRoom();
+        out.makeSpace();
         pass(FLOWING);
 
         assertThat(out.written).containsExactly(1L, 5L);
     }
 
     @Test
-    void shouldReportABrokenAnswerOnceAndWriteNoMore() {
+    void shouldReportABrokenResponseOnceAndWriteNoMore() {
         out.failing = true;
         pass(IDLE.multipliedBy(3));
         out.failing = false;
@@ -184,12 +184,12 @@ class AckWriterTest {
 
     @Test
     void shouldCompleteWhenTheLastCountHasBeenWritten() {
-        out.hasRoom = false;
+        out.hasSpace = false;
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
         assertThat(completions).hasValue(0);
 
-        out.makeRoom();
+        out.makeSpace();
 
         assertThat(out.written).containsExactly(2L);
         assertThat(completions).hasValue(1);
@@ -197,19 +197,19 @@ class AckWriterTest {
 
     @Test
     void shouldCompleteWhenTheLastCountCannotBeWritten() {
-        out.hasRoom = false;
+        out.hasSpace = false;
         receiveMessages(2);
         acks.finish(completions::incrementAndGet);
         out.failing = true;
 
-        out.makeRoom();
+        out.makeSpace();
 
         assertThat(broken).hasSize(1);
         assertThat(completions).hasValue(1);
     }
 
     @Test
-    void shouldWriteNothingBeforeTheHeadHasBeenFlushed() {
+    void shouldWriteNothingBeforeTheHeadersHaveBeenFlushed() {
         accept(cause -> {});
         receiveLinkHeartbeats(1);
         pass(IDLE);

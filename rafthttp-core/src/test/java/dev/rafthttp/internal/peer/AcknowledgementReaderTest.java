@@ -88,7 +88,7 @@ class AcknowledgementReaderTest {
         }
 
         assertThat(windows).containsExactly(first, same, resumed);
-        assertThat(same.encode(first).remaining()).isEqualTo(GroupWindow.HEAD_BYTES);
+        assertThat(same.encode(first).remaining()).isEqualTo(GroupWindow.HEADER_BYTES);
         assertThatThrownBy(() -> groups.read(ByteBuffer.allocate(44).putInt(40, 4097)))
                 .hasMessageContaining("4097 paused groups: expected at most 4096");
     }

@@ -71,7 +71,7 @@ class BatchReceiverTest {
 
     @Test
     void shouldRespondInTimeAndTakeNoMoreBytesWhenRaftAppliesBackpressure() {
-        bench.raft.room().holdWhen(message -> true);
+        bench.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
         bench.pass(499);
         assertThat(held).isEmpty();
@@ -82,7 +82,7 @@ class BatchReceiverTest {
 
         List<String> poll = post(2 * FRAME, 2 * FRAME);
         assertThat(poll).isEmpty();
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         bench.pass(1000);
 
         assertThat(poll).containsExactly("consumed 2");
@@ -91,11 +91,11 @@ class BatchReceiverTest {
 
     @Test
     void shouldRespondToAWaitingPostWhenItIsRepeated() {
-        bench.raft.room().holdWhen(message -> true);
+        bench.raft.backpressure().holdWhen(message -> true);
         List<String> givenUp = post(0, FRAME);
 
         List<String> repeated = post(0, FRAME);
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         bench.settle();
 
         assertThat(givenUp).containsExactly("backpressure 0");
@@ -132,12 +132,12 @@ class BatchReceiverTest {
 
     @Test
     void shouldRefuseTheWaitingPostAndLaterOnesWhenANewerStreamReplacesIt() {
-        bench.raft.room().holdWhen(message -> true);
+        bench.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
 
         BatchReceiver newer =
                 bench.peer.acceptBatches(StreamType.MESSAGE, "two", new DialNumber("process", 3), Extensions.NONE);
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         bench.pass(1000);
 
         assertThat(held).containsExactly("UNKNOWN_STREAM");

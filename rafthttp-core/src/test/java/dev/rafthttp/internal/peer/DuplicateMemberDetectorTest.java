@@ -241,7 +241,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldTakePostsOfEitherUnlessItIsContestedOrOnceNobodyHasBeenRefusedForAWhile() {
+    void shouldTakePostsOfEitherUnlessItIsDuplicatedOrOnceNobodyHasBeenRefusedForAWhile() {
         assertThat(ask(StreamType.MESSAGE, ONE)).isEmpty();
         assertThat(duplicates.rivalOfPost(OTHER)).isEmpty();
         open.clear();
@@ -255,7 +255,7 @@ class DuplicateMemberDetectorTest {
     }
 
     @Test
-    void shouldGiveTheProvedProcessBothLanesAndItsPostsWhenAnImpostorHasWonTheContest() {
+    void shouldGiveTheProvedProcessBothLanesAndItsPostsWhenAnImpostorHasTakenTheStreams() {
         StreamOrigin impostor = instance("impostor", 1);
         StreamOrigin member = instance("member", 2);
         alive.add(impostor);

@@ -54,7 +54,7 @@ class GroupQueueTest {
     }
 
     @Test
-    void shouldKeepRoomForARoundOfHeartbeatsWhenGroupsFlood() {
+    void shouldKeepSpaceForARoundOfHeartbeatsWhenGroupsFlood() {
         assertThat(flood(1, 1 << 20)).isEqualTo(7);
         flood(2, 1 << 20);
 

@@ -64,7 +64,7 @@ class PeerReceiveTest {
 
     /** As while there is no leader. */
     private void holdProposals() {
-        bench.raft.room().holdWhen(message -> message.getType() == MessageType.MsgProp);
+        bench.raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgProp);
     }
 
     @Test
@@ -90,7 +90,7 @@ class PeerReceiveTest {
         for (int i = 0; i < 5000; i++) {
             receiver.receive(frames(proposal(i)));
         }
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         bench.settle();
 
         assertThat(bench.processed()).hasSize(4097);
@@ -128,7 +128,7 @@ class PeerReceiveTest {
         receiver.receive(frames(proposal(1), proposal(2), proposal(3)));
 
         bench.peer.close();
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         bench.settle();
 
         assertThat(bench.processed()).containsExactly("MsgProp 1");

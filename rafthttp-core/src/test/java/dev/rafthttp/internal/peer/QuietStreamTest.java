@@ -110,10 +110,10 @@ class QuietStreamTest {
         pass(20_000);
         assertHealthy();
 
-        bench.raft.room().holdWhen(message -> true);
+        bench.raft.backpressure().holdWhen(message -> true);
         send(type == StreamType.MSGAPP ? TestMessages.app(1) : TestMessages.heartbeat(1));
         pass(20_000);
-        assertThat(bench.raft.room().held()).isOne();
+        assertThat(bench.raft.backpressure().held()).isOne();
         assertThat(loop.receiver.delivered()).isZero();
         assertHealthy();
     }

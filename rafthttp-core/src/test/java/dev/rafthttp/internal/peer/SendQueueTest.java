@@ -77,14 +77,14 @@ class SendQueueTest {
     }
 
     @Test
-    void shouldTakeMessagesAgainWhenRoomIsGivenBack() {
+    void shouldTakeMessagesAgainWhenSpaceIsGivenBack() {
         SendQueue queue = new SendQueue(2, 100 * KIB, false);
         offer(queue, app(1, 90 * KIB));
         assertThat(offer(queue, app(2, 90 * KIB))).isFalse();
 
         queue.poll();
         assertThat(offer(queue, app(2, 90 * KIB)))
-                .as("before room is given back")
+                .as("before space is given back")
                 .isFalse();
         queue.release();
 
@@ -267,7 +267,7 @@ class SendQueueTest {
     }
 
     @Test
-    void shouldWaitForRoomInOrderWhenToldTo() {
+    void shouldWaitForSpaceInOrderWhenToldTo() {
         SendQueue queue = new SendQueue(1, 100 * KIB, false);
         assertThat(offerWithBackpressure(queue, app(1)) == RaftCallback.TAKEN).isTrue();
         CompletableFuture<Void> second = offerWithBackpressure(queue, app(2)).toCompletableFuture();
@@ -292,7 +292,7 @@ class SendQueueTest {
     }
 
     @Test
-    void shouldLoseNoMessageWhenManyWaitForRoom() throws Exception {
+    void shouldLoseNoMessageWhenManyWaitForSpace() throws Exception {
         SendQueue queue = new SendQueue(2, 100 * KIB, true);
         int senders = 4;
         int each = 20_000;
@@ -361,7 +361,7 @@ class SendQueueTest {
     }
 
     @Test
-    void shouldTakeAnUrgentMessageAtOnceWhenBulkWaitsForRoom() {
+    void shouldTakeAnUrgentMessageAtOnceWhenBulkWaitsForSpace() {
         SendQueue queue = new SendQueue(100, 100 * KIB, true);
         offer(queue, LARGE);
         CompletionStage<Void> bulk = queue.offerWithBackpressure(LARGE, LARGE.getSerializedSize(), MessageClass.BULK);

@@ -144,7 +144,7 @@ class StreamDialerTest {
     }
 
     private void refuse(int status, Map<String, List<String>> headers) {
-        PeerUnreachableException cause = new PeerUnreachableException("answered " + status);
+        PeerUnreachableException cause = new PeerUnreachableException("responded with " + status);
         cause.initCause(new RefusalResponse(status, headers, ""));
         last().listener.refused(cause);
         bench.settle();
@@ -158,7 +158,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldKeepMessagesAndReportNothingWhenBatchesFollowAnUnansweredDial() {
+    void shouldKeepMessagesAndReportNothingWhenBatchesFollowADialWithoutResponse() {
         bench.send(heartbeat(1));
 
         fallBack();
@@ -211,7 +211,7 @@ class StreamDialerTest {
     }
 
     @Test
-    void shouldTryAStreamAtOnceWhenADialWasUnansweredAgainAfterADirectStream() {
+    void shouldTryAStreamAtOnceWhenADialGotNoResponseAgainAfterADirectStream() {
         fallBack();
         endTrial(Passage.CLEAR);
         accept(false).listener.lost();

@@ -37,7 +37,7 @@ class StreamReceiverTest {
         assertThat(reader.isWaiting()).isTrue();
         assertThat(reader.receiver().delivered()).isEqualTo(1);
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
 
         assertThat(reader.isWaiting()).isFalse();
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2", "MsgHeartbeat 3");
@@ -61,11 +61,11 @@ class StreamReceiverTest {
 
     @Test
     void shouldGoOnAtOnceWhenRaftHasTakenTheMessageBeforeAnybodyWaits() {
-        bench.raft.room().holdWhen(message -> true);
+        bench.raft.backpressure().holdWhen(message -> true);
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         bench.raft.onProcess(message -> {
             bench.raft.onProcess(each -> {});
-            bench.fixture.executor.execute(bench.raft.room()::release);
+            bench.fixture.executor.execute(bench.raft.backpressure()::release);
         });
 
         reader.read(frames(heartbeat(1), heartbeat(2)));
@@ -81,7 +81,7 @@ class StreamReceiverTest {
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         reader.read(frames(heartbeat(1), heartbeat(2)));
 
-        bench.raft.room().fail(new IllegalStateException("full"));
+        bench.raft.backpressure().fail(new IllegalStateException("full"));
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 2");
         assertThat(reader.failure()).isNull();
@@ -96,7 +96,7 @@ class StreamReceiverTest {
         reader.read(frames(heartbeat(1), heartbeat(2)));
         AssertionError broken = new AssertionError("broken Raft");
 
-        bench.raft.room().fail(broken);
+        bench.raft.backpressure().fail(broken);
 
         assertThat(reader.closeCause()).isSameAs(broken);
         assertThat(reader.failure()).hasMessage("the stream has been closed");
@@ -128,7 +128,7 @@ class StreamReceiverTest {
 
         advance(PeerBench.MAX_SILENCE.multipliedBy(10));
         assertThat(reader.closeCause()).isNull();
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         advance(PeerBench.MAX_SILENCE);
 
         assertThat(reader.closeCause()).hasMessage("no byte for 3000 ms");
@@ -161,7 +161,7 @@ class StreamReceiverTest {
         reader.read(frames(heartbeat(1), proposal(3), heartbeat(2)));
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2");
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
         bench.settle();
         assertThat(bench.processed())
                 .containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2", "MsgProp 1", "MsgProp 2", "MsgProp 3");
@@ -175,7 +175,7 @@ class StreamReceiverTest {
         TestReader newer = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(3)));
         assertThat(newer.isWaiting()).isTrue();
         assertThat(bench.processed()).isEmpty();
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 3");
         assertThat(older.failure()).hasMessage("the stream has been closed");
@@ -192,7 +192,7 @@ class StreamReceiverTest {
         TestReader newest = new TestReader(bench, StreamType.MESSAGE).read(frames(heartbeat(3)));
         assertThat(older.failure()).hasMessage("the stream has been closed");
         assertThat(bench.processed()).isEmpty();
-        bench.raft.room().release();
+        bench.raft.backpressure().release();
 
         assertThat(newest.isWaiting()).isFalse();
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 3");
@@ -320,6 +320,8 @@ class StreamReceiverTest {
     }
 
     private void holdRaftOn(String label) {
-        bench.raft.room().holdWhen(message -> TestMessages.label(message).equals(label));
+        bench.raft
+                .backpressure()
+                .holdWhen(message -> TestMessages.label(message).equals(label));
     }
 }

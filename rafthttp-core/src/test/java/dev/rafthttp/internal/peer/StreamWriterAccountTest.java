@@ -218,7 +218,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldMeasureNoRoundTripWhenNoLinkHeartbeatIsUnanswered() {
+    void shouldMeasureNoRoundTripWhenNoLinkHeartbeatIsOutstanding() {
         OutboundStream stream = bench.attach(sink);
         bench.send(heartbeat(1));
 
@@ -279,7 +279,7 @@ class StreamWriterAccountTest {
     }
 
     @Test
-    void shouldJudgeByProbesWhenTheNextStreamsAcknowledgementsCountNoLinkHeartbeats() {
+    void shouldRelyOnProbesWhenTheNextStreamsAcknowledgementsCountNoLinkHeartbeats() {
         OutboundStream full = bench.attach(sink);
         writeLinkHeartbeat();
         full.acknowledged(new Acknowledgement(0, 0, 1));

@@ -304,7 +304,7 @@ class StreamWriterPhaseTest {
         FrameEncoder failing = new FrameEncoder() {
             @Override
             public void encode(Message message, FrameBuffer out) {
-                throw new IllegalStateException("no room for " + message.getType());
+                throw new IllegalStateException("no space for " + message.getType());
             }
 
             @Override
@@ -317,7 +317,7 @@ class StreamWriterPhaseTest {
         bench.send(heartbeat(2));
         bench.attach(newer);
 
-        assertThat(sink.closeCause()).hasMessage("no room for MsgHeartbeat");
+        assertThat(sink.closeCause()).hasMessage("no space for MsgHeartbeat");
         assertWritten(newer, heartbeat(2));
         assertThat(bench.account().inDoubt()).isEqualTo(1);
         assertThat(bench.queue.messages()).isZero();

@@ -18,7 +18,7 @@ import java.util.function.Function;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any text to what reads the IDs, versions and URLs that a member announces in the head of a request. */
+/** Gives any text to what reads the IDs, versions and URLs that a member announces in the headers of a request. */
 public class AnnouncedFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
 

@@ -10,31 +10,31 @@ import org.junit.jupiter.api.Test;
 
 class BatchCounterTest {
     private final List<String> entries = new ArrayList<>();
-    private final BatchCounter tally = new BatchCounter(
+    private final BatchCounter counter = new BatchCounter(
             Lane.MESSAGE,
             (lane, type, messages, bytes) -> entries.add(lane + " " + type + " " + messages + " " + bytes));
 
     @Test
     void shouldMakeOneEntryWhenMessagesOfOneTypeFollowEachOther() {
-        tally.add(MessageType.MsgHeartbeat, 10);
-        tally.add(MessageType.MsgHeartbeat, 20);
+        counter.add(MessageType.MsgHeartbeat, 10);
+        counter.add(MessageType.MsgHeartbeat, 20);
         assertThat(entries).isEmpty();
 
-        tally.add(MessageType.MsgVote, 3);
+        counter.add(MessageType.MsgVote, 3);
         assertThat(entries).containsExactly("MESSAGE MsgHeartbeat 2 30");
 
-        tally.enter();
+        counter.enter();
         assertThat(entries).containsExactly("MESSAGE MsgHeartbeat 2 30", "MESSAGE MsgVote 1 3");
     }
 
     @Test
     void shouldMakeNoEntryWhenNothingWasCountedSinceTheLast() {
-        tally.enter();
-        tally.add(MessageType.MsgVote, 3);
-        tally.enter();
-        tally.enter();
-        tally.add(MessageType.MsgVote, 4);
-        tally.enter();
+        counter.enter();
+        counter.add(MessageType.MsgVote, 3);
+        counter.enter();
+        counter.enter();
+        counter.add(MessageType.MsgVote, 4);
+        counter.enter();
 
         assertThat(entries).containsExactly("MESSAGE MsgVote 1 3", "MESSAGE MsgVote 1 4");
     }

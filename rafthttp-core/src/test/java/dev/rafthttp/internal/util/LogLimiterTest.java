@@ -16,7 +16,7 @@ class LogLimiterTest {
     }
 
     @Test
-    void shouldHoldBackLinesWithinTheInterval() {
+    void shouldSuppressLinesWithinTheInterval() {
         limiter.acquire();
         clock.advance(Duration.ofMillis(4_999));
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LogTextTest {
     @Test
-    void shouldBeOneLineWithoutCommandsWhateverAStrangerWrites() {
+    void shouldBeOneLineWithoutCommandsWhateverAnUnauthenticatedClientWrites() {
         for (String control : new String[] {"\r\n", "\t", "\u001b", "\u007f", "\u0085", "\u009b", "\u2028", "\u202e"}) {
             assertThat(LogText.oneLine("a" + control + "b")).isEqualTo("a b");
         }

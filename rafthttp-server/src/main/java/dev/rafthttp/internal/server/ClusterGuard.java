@@ -238,7 +238,7 @@ final class ClusterGuard {
     }
 
     /** Refuses a sender while another process, which uses the same member ID, has the peer's streams. */
-    void checkNotContested(Peer peer, StreamType type, Direction direction, HttpServletRequest request)
+    void checkNotDuplicate(Peer peer, StreamType type, Direction direction, HttpServletRequest request)
             throws RefusedException {
         StreamOrigin origin = origin(request);
         refuseRivalOf(peer, origin, peer.rivalOf(type, direction, origin));
@@ -257,7 +257,7 @@ final class ClusterGuard {
         if (rival.isPresent()) {
             // Without ports, because each dial has another one, and the sender logs each change of the text.
             throw new RefusedException(
-                    Refusal.MEMBER_CONTESTED,
+                    Refusal.DUPLICATE_MEMBER,
                     "two processes say that they are member " + peer.id() + ": at " + rival.get() + " and " + origin,
                     "at " + rival.get().host() + " and " + origin.host());
         }

@@ -31,7 +31,7 @@ final class GetServlet extends HttpServlet {
         if (!request.getMethod().equals("GET")) {
             response.setHeader("Allow", "GET");
             AsyncContext exchange = Exchanges.open(request);
-            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only answers GET")
+            new RefusedException(Refusal.METHOD_NOT_ALLOWED, "this path only allows GET")
                     .respond(exchange, () -> Exchanges.complete(exchange));
             return;
         }
@@ -41,7 +41,7 @@ final class GetServlet extends HttpServlet {
             guard.refuse(Exchanges.open(request), e);
             return;
         }
-        // First, so that an error in it can still be answered with 503.
+        // First, so that an error in it can still result in a 503.
         String body = reply.to(response);
         AsyncContext exchange = Exchanges.open(request);
         Exchanges.respond(exchange, body, () -> Exchanges.complete(exchange));

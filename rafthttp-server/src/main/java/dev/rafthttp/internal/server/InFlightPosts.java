@@ -60,7 +60,7 @@ final class InFlightPosts extends Handler.Wrapper {
                 left = none.awaitNanos(left);
             }
             if (count > 0) {
-                LOG.warn("{} posts are not answered after {} ms; their connections are closed", count, millis);
+                LOG.warn("{} posts have no response after {} ms; their connections are closed", count, millis);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

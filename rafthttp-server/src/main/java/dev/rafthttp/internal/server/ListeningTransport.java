@@ -143,7 +143,7 @@ public final class ListeningTransport extends PeerManager {
     }
 
     /**
-     * Puts only the servlet for streams, {@code /raft/stream} and below, into a user's own server, whose owner answers
+     * Puts only the servlet for streams, {@code /raft/stream} and below, into a user's own server, whose owner handles
      * all other paths; otherwise as {@link #mountOn}.
      */
     public void mountStreamsOn(ServletContextHandler context) {
@@ -179,7 +179,7 @@ public final class ListeningTransport extends PeerManager {
         return server.refusedConnections();
     }
 
-    /** How many requests were answered with a status of 400 or above, by status. */
+    /** How many responses had a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return server.refusedRequests();
     }

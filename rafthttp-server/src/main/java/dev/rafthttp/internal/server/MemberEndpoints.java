@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Answers what etcd members ask each other besides Raft, from the configuration and the present peers; etcd's
+ * Serves what etcd members ask each other besides Raft, from the configuration and the present peers; etcd's
  * {@code NewPeerHandler}. If an etcd leader gets no {@code /version} from a member, it keeps the cluster at version
  * 3.0. Any thread.
  */
@@ -51,7 +51,7 @@ final class MemberEndpoints {
      */
     String version(HttpServletResponse response) {
         response.setContentType("application/json");
-        // WIRE: "storage" is the version of etcd's database file. etcd itself answers "unknown" before it has one.
+        // WIRE: "storage" is the version of etcd's database file. etcd itself returns "unknown" before it has one.
         return "{\"etcdserver\":\"" + environment.announcedVersion() + "\",\"etcdcluster\":\""
                 + config.minClusterVersion() + "\",\"storage\":\"unknown\"}";
     }

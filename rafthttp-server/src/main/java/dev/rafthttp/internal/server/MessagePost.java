@@ -30,12 +30,12 @@ import java.util.concurrent.RejectedExecutionException;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 
-/** One message that arrives by {@code POST /raft}: collects it, gives it to Raft, and answers. */
+/** One message that arrives by {@code POST /raft}: collects it, gives it to Raft, and responds. */
 final class MessagePost implements ContentReader.Sink {
 
     /**
      * Enough for a heartbeat or a vote. For a larger body the buffer grows with the bytes that have arrived, whatever
-     * length was announced. If memory runs out, it runs out here, and other requests can still be answered.
+     * length was announced. If memory runs out, it runs out here, and other requests can still be handled.
      */
     private static final int INITIAL_BYTES = 256;
 

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
-/** {@code POST /raft}: takes one message, and answers when Raft has taken it; etcd's {@code pipelineHandler}. */
+/** {@code POST /raft}: takes one message, and responds when Raft has taken it; etcd's {@code pipelineHandler}. */
 final class PipelineServlet extends HttpServlet {
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;

@@ -8,7 +8,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Answers unknown paths, and requests that Jetty refuses, with one line of plain text, as Go's server does. */
+/** Responds to unknown paths, and to requests that Jetty refuses, with one line of plain text, as Go's server does. */
 public final class PlainErrors implements Request.Handler {
     @Override
     public boolean handle(Request request, Response response, Callback callback) {

@@ -47,7 +47,7 @@ final class Proxies {
         request.addHttpStreamWrapper(stream -> new HttpStream.Wrapper(stream) {
             @Override
             public void send(
-                    MetaData.Request head,
+                    MetaData.Request metaData,
                     MetaData.@Nullable Response status,
                     boolean isLast,
                     ByteBuffer content,
@@ -55,7 +55,7 @@ final class Proxies {
                 if (status != null && status.getStatus() == HttpStatus.CONTINUE_100) {
                     callback.succeeded();
                 } else {
-                    super.send(head, status, isLast, content, callback);
+                    super.send(metaData, status, isLast, content, callback);
                 }
             }
         });

@@ -92,7 +92,7 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     /**
-     * Binds every address, and answers no request yet: connections wait until {@link #start}.
+     * Binds every address, and handles no request yet: connections wait until {@link #start}.
      *
      * @throws UncheckedIOException if an address cannot be bound. Then no address stays bound
      */
@@ -116,7 +116,7 @@ public final class RaftHttpServer implements AutoCloseable {
         bound = List.copyOf(taken);
     }
 
-    /** Begins to answer at the addresses that are bound. The thread pool must be running. */
+    /** Begins to handle requests at the addresses that are bound. The thread pool must be running. */
     public synchronized void start() {
         Server server = jetty;
         if (server == null) {
@@ -191,7 +191,7 @@ public final class RaftHttpServer implements AutoCloseable {
         return connectors.refused();
     }
 
-    /** How many requests were answered with a status of 400 or above, by status. */
+    /** How many responses had a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return connectors.refusedRequests();
     }

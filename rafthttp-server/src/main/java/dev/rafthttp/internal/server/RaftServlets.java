@@ -15,7 +15,7 @@ import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletHolder;
 
 /**
- * Everything that a member answers to its peers, as servlets to be mounted into a Jetty server: {@code /raft},
+ * Everything that a member serves to its peers, as servlets to be mounted into a Jetty server: {@code /raft},
  * {@code /raft/stream/…}, {@code /raft/snapshot} and {@code /raft/probing}; and {@code /version}, {@code /members} and
  * {@code /downgrade/enabled}, for which etcd members ask.
  *

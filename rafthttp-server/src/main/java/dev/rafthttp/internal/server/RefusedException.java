@@ -78,7 +78,7 @@ final class RefusedException extends Exception {
     }
 
     /**
-     * Answers as the other member did, or in the form of Go's {@code http.Error}: one line of plain text, which browsers do
+     * Responds as the other member did, or in the form of Go's {@code http.Error}: one line of plain text, which browsers do
      * not interpret.
      *
      * @param then as in {@link Exchanges#respond}

@@ -49,7 +49,7 @@ final class ServletStreamRequest implements StreamRequest {
     private final ConnectionMetaData connection;
     private final Runnable cutter;
     private final CompletableFuture<Void> over = new CompletableFuture<>();
-    private final AtomicBoolean answered = new AtomicBoolean();
+    private final AtomicBoolean responded = new AtomicBoolean();
 
     ServletStreamRequest(
             PeerEnvironment environment,
@@ -75,7 +75,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     @Override
     public void accept() {
-        if (!answered.compareAndSet(false, true)) {
+        if (!responded.compareAndSet(false, true)) {
             return;
         }
         try {
@@ -175,7 +175,7 @@ final class ServletStreamRequest implements StreamRequest {
 
     @Override
     public void refuse(RaftTransportException cause) {
-        if (answered.compareAndSet(false, true)) {
+        if (responded.compareAndSet(false, true)) {
             refuse(refusalFor(cause));
         }
     }

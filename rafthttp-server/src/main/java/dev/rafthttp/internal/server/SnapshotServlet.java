@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code POST /raft/snapshot}: takes one message with its data, and answers when the snapshot data is stored and Raft
+ * {@code POST /raft/snapshot}: takes one message with its data, and responds when the snapshot data is stored and Raft
  * has taken the message; etcd's {@code snapshotHandler}. Holds a thread while the snapshot data arrives, and none while Raft
  * takes the message.
  */

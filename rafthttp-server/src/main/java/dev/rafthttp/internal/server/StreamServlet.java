@@ -75,7 +75,7 @@ final class StreamServlet extends HttpServlet {
             if (batch != null && continues(peer, spec.type, batch, request)) {
                 return;
             }
-            guard.checkNotContested(peer, spec.type, spec.direction, request);
+            guard.checkNotDuplicate(peer, spec.type, spec.direction, request);
             peer.versionAnnounced(version);
             couple(
                     peer,

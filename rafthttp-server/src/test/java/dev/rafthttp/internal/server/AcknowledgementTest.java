@@ -35,7 +35,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldAnswerEveryLinkHeartbeatAtOnce() throws Exception {
+    void shouldRespondToEveryLinkHeartbeatAtOnce() throws Exception {
         start(NEVER, NEVER);
         Frames frames = new Frames(StreamType.MSGAPP);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
@@ -49,7 +49,7 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldAnswerEachOfManyLinkHeartbeatsThatComeAtOnce() throws Exception {
+    void shouldRespondToEachOfManyLinkHeartbeatsThatComeAtOnce() throws Exception {
         start(NEVER, NEVER);
         int heartbeats = 10;
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
@@ -89,7 +89,7 @@ class AcknowledgementTest {
     @Test
     void shouldGoOnAcknowledgingWhileRaftHoldsUpTheStream() throws Exception {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
-        member.room.holdWhen(message -> message.getIndex() == 2);
+        member.backpressure.holdWhen(message -> message.getIndex() == 2);
         Frames frames = new Frames(StreamType.MSGAPP);
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2), frames.message(3)));
@@ -97,15 +97,15 @@ class AcknowledgementTest {
             for (int i = 0; i < 10; i++) {
                 assertThat(peer.readAck()).isEqualTo(1);
             }
-            member.room.release();
+            member.backpressure.release();
             peer.readAcksUpTo(3);
         }
     }
 
     @Test
-    void shouldAnswerHeartbeatsOfTheOtherLaneWhileRaftHoldsUpOne() throws Exception {
+    void shouldRespondToHeartbeatsOfTheOtherLaneWhileRaftHoldsUpOne() throws Exception {
         start(NEVER, NEVER);
-        member.room.holdWhen(message -> true);
+        member.backpressure.holdWhen(message -> true);
         Frames apps = new Frames(StreamType.MSGAPP);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer held = ScriptedPeer.onStream(member, StreamType.MSGAPP);
@@ -128,7 +128,7 @@ class AcknowledgementTest {
         Request request = Request.stream(StreamType.MESSAGE).without("Expect");
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send((offer == null ? request : request.with(Protocol.EXTENSIONS, offer)).bytes());
-            assertThat(peer.readHead().headers().get("x-rafthttp-extensions")).isEqualTo(isFull ? "full-acks" : null);
+            assertThat(peer.readHeaders().fields().get("x-rafthttp-extensions")).isEqualTo(isFull ? "full-acks" : null);
 
             for (int round = 1; round <= 2; round++) {
                 peer.sendChunk(

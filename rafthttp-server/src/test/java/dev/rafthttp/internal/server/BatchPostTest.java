@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
@@ -41,7 +41,7 @@ class BatchPostTest {
 
     /** The status, and the acknowledgement or the text. */
     private String outcome(Request request, byte... body) throws IOException {
-        Answer response = ScriptedPeer.exchange(member, request, body);
+        Response response = ScriptedPeer.exchange(member, request, body);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
         return response.status() + " "
                 + Objects.requireNonNullElse(
@@ -69,12 +69,12 @@ class BatchPostTest {
 
     @Test
     void shouldRespondWith202WhenRaftAppliesBackpressure() throws IOException {
-        member.room.holdWhen(message -> true);
+        member.backpressure.holdWhen(message -> true);
         assertThat(post(0, frame)).isEqualTo("202 0 0 0");
-        await().until(() -> member.room.held() == 1);
+        await().until(() -> member.backpressure.held() == 1);
         assertThat(post(frame.length)).isEqualTo("202 0 0 0");
 
-        member.room.release();
+        member.backpressure.release();
 
         await().until(() -> post(frame.length).equals("204 1 0 0"));
     }
@@ -157,15 +157,15 @@ class BatchPostTest {
                         new ReceivingMember(builder -> builder.unreachableTimeout(Duration.ofMinutes(1))
                                 .acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
                 ScriptedPeer peer = new ScriptedPeer(patient.url())) {
-            patient.room.holdWhen(message -> true);
+            patient.backpressure.holdWhen(message -> true);
             peer.send(Request.firstBatch().bytes());
             assertThat(peer.readResponse().status()).isEqualTo(204);
             peer.send(Request.batch(0, frame.length).bytes());
             peer.send(frame);
-            await().until(() -> patient.room.held() == 1);
+            await().until(() -> patient.backpressure.held() == 1);
 
             patient.closeServer();
-            patient.room.release();
+            patient.backpressure.release();
 
             await().during(Duration.ofMillis(200)).until(errors::texts, List::isEmpty);
         }

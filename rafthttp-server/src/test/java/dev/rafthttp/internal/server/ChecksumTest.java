@@ -39,8 +39,8 @@ class ChecksumTest {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .with(Protocol.EXTENSIONS, Protocol.CRC32C)
                     .bytes());
-            assertThat(peer.readHead().status()).isEqualTo(100);
-            assertThat(peer.readHead().status()).isEqualTo(200);
+            assertThat(peer.readHeaders().status()).isEqualTo(100);
+            assertThat(peer.readHeaders().status()).isEqualTo(200);
 
             peer.sendChunk(blocks());
 

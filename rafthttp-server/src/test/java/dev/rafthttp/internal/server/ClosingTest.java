@@ -38,7 +38,7 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A transport that closes while Raft holds its threads, and what it answers while it closes and after. */
+/** A transport that closes while Raft holds its threads, and how it responds while it closes and after. */
 class ClosingTest {
     private static final MemberId LOCAL = new MemberId(1);
     private static final MemberId PEER = new MemberId(2);
@@ -89,8 +89,8 @@ class ClosingTest {
         }
     }
 
-    /** A database that is neither read to its end nor closed. */
-    private final class StubbornDatabase extends InputStream {
+    /** Snapshot data that is neither read to its end nor closed. */
+    private final class StubbornSnapshotData extends InputStream {
         @Override
         public int read() {
             hold();
@@ -140,7 +140,7 @@ class ClosingTest {
         URI url = transport.urls().get(0);
         try (Socket post = new Socket(url.getHost(), url.getPort())) {
             post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
-            transport.sendSnapshot(snapshot(), new StubbornDatabase(), -1);
+            transport.sendSnapshot(snapshot(), new StubbornSnapshotData(), -1);
             // More than there are threads, so that some wait for one.
             int snapshots = 250;
             for (int i = 0; i < snapshots; i++) {
@@ -158,12 +158,12 @@ class ClosingTest {
     }
 
     private static byte[] request(String line, byte[] body) {
-        String head = line + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n" + Protocol.SERVER_FROM + ": 2\r\n"
+        String headers = line + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n" + Protocol.SERVER_FROM + ": 2\r\n"
                 + Protocol.RAFT_TO + ": 1\r\n" + Protocol.CLUSTER_ID + ": cafe\r\n" + Protocol.SERVER_VERSION
                 + ": 3.6.0\r\n" + Protocol.MIN_CLUSTER_VERSION + ": 3.0.0\r\nContent-Type: "
                 + Protocol.PROTOBUF + "\r\nContent-Length: " + body.length + "\r\n\r\n";
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.writeBytes(head.getBytes(StandardCharsets.US_ASCII));
+        all.writeBytes(headers.getBytes(StandardCharsets.US_ASCII));
         all.writeBytes(body);
         return all.toByteArray();
     }
@@ -265,7 +265,7 @@ class ClosingTest {
 
     /** In a server of the user's, which outlives the transport. */
     @Test
-    void shouldAnswer503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
+    void shouldRespondWith503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
         ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
                 .snapshotReceiver(SnapshotReceiver.NONE)
                 .build();

@@ -13,8 +13,8 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
@@ -36,13 +36,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Streams that peers ask for, and that a coupler answers later. */
+/** Streams that peers ask for, and that a coupler responds to later. */
 class CoupledStreamTest {
     private final Coupler coupler = new Coupler();
     private final ReceivingMember member =
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
 
-    /** Keeps requests for the test to answer, and notes what it is told. */
+    /** Keeps requests for the test to respond to, and notes what it is told. */
     private static final class Coupler implements StreamCoupler, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
@@ -103,7 +103,7 @@ class CoupledStreamTest {
     }
 
     @Test
-    void shouldAnswerNothingBeforeItIsAcceptedOnAnotherThread() throws Exception {
+    void shouldNotRespondBeforeItIsAcceptedOnAnotherThread() throws Exception {
         try (ScriptedPeer reader = asking(StreamType.MSGAPP)) {
             StreamCoupler.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
@@ -111,7 +111,7 @@ class CoupledStreamTest {
 
             request.accept();
 
-            assertThat(reader.readHead().status()).isEqualTo(200);
+            assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitEvents("requested msgapp OUTBOUND", "opened msgapp OUTBOUND");
         }
     }
@@ -131,7 +131,7 @@ class CoupledStreamTest {
         try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
             coupler.next().refuse(cause);
 
-            Answer response = reader.readResponse();
+            Response response = reader.readResponse();
             assertThat(response.status()).isEqualTo(status);
             assertThat(response.body()).isEqualTo(body + "\n");
             assertThat(response.header("X-Server-Version")).isEqualTo("3.6.0");
@@ -160,7 +160,7 @@ class CoupledStreamTest {
             request.refuse(new PeerUnreachableException("too late"));
             request.accept();
 
-            assertThat(reader.readHead().status()).isEqualTo(200);
+            assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
         }
     }
@@ -169,7 +169,7 @@ class CoupledStreamTest {
     void shouldTellOfTheEndOnceWhenTheStreamIsClosed() throws Exception {
         try (ScriptedPeer reader = asking(StreamType.MESSAGE)) {
             coupler.next().accept();
-            assertThat(reader.readHead().status()).isEqualTo(200);
+            assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
 
             for (int i = 0; i < 3; i++) {
@@ -192,8 +192,8 @@ class CoupledStreamTest {
             try (ScriptedPeer newer = asking(StreamType.MESSAGE)) {
                 coupler.next().accept();
 
-                assertThat(newer.readHead().status()).isEqualTo(200);
-                older.readHead();
+                assertThat(newer.readHeaders().status()).isEqualTo(200);
+                older.readHeaders();
                 assertThat(older.isCut()).isTrue();
                 awaitEvents(
                         "requested message OUTBOUND",
@@ -228,8 +228,8 @@ class CoupledStreamTest {
                 ScriptedPeer writer = new ScriptedPeer(pushedTo.url())) {
             writer.send(Request.stream(StreamType.MESSAGE).bytes());
             coupler.next().accept();
-            assertThat(writer.readHead().status()).isEqualTo(100);
-            assertThat(writer.readHead().status()).isEqualTo(200);
+            assertThat(writer.readHeaders().status()).isEqualTo(100);
+            assertThat(writer.readHeaders().status()).isEqualTo(200);
             writer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             awaitEvents("requested message INBOUND", "opened message INBOUND");
         }

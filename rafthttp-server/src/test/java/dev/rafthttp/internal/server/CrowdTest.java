@@ -37,16 +37,16 @@ class CrowdTest {
 
     private void open(String beginning) throws IOException {
         for (int i = 0; i < CROWD; i++) {
-            ScriptedPeer stranger = new ScriptedPeer(member.url());
-            crowd.add(stranger);
-            stranger.send(beginning);
+            ScriptedPeer client = new ScriptedPeer(member.url());
+            crowd.add(client);
+            client.send(beginning);
         }
         await().untilAsserted(() -> assertThat(member.connections()).isLessThanOrEqualTo(FEW.connections()));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "POST /ra", "GET /raft/probing HTTP/1.1\r\nHost: x\r\nX-A: a"})
-    void shouldKeepAndAcceptStreamsWhenStrangersHoldTheirConnections(String beginning) throws Exception {
+    void shouldKeepAndAcceptStreamsWhenUnauthenticatedClientsHoldTheirConnections(String beginning) throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (ScriptedPeer before = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             open(beginning);
@@ -64,7 +64,7 @@ class CrowdTest {
     }
 
     @Test
-    void shouldCloseAConnectionWhoseHeadDoesNotEnd() throws Exception {
+    void shouldCloseAConnectionWhoseHeadersDoNotEnd() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
@@ -75,9 +75,9 @@ class CrowdTest {
     }
 
     @Test
-    void shouldCloseAConnectionWhoseNextHeadDoesNotEnd() throws Exception {
+    void shouldCloseAConnectionWhoseNextHeadersDoNotEnd() throws Exception {
         member.close();
-        // The first head has to arrive in this time too.
+        // The first headers have to arrive in this time too.
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0, 0)));
         try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
@@ -94,7 +94,7 @@ class CrowdTest {
             ScriptedPeer slow = new ScriptedPeer(member.url());
             crowd.add(slow);
             slow.send(Request.post(100).with("Expect", "100-continue").bytes());
-            assertThat(slow.readHead().status()).isEqualTo(100);
+            assertThat(slow.readHeaders().status()).isEqualTo(100);
         }
 
         assertThat(ScriptedPeer.exchange(member, Request.post(0), new byte[0]).body())

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Head;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
 import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +27,10 @@ class EchoTest {
     private ScriptedPeer open() throws IOException {
         ScriptedPeer peer = new ScriptedPeer(member.url());
         peer.send(Request.stream(Protocol.ECHO_PATH).bytes());
-        assertThat(peer.readHead().status()).isEqualTo(100);
-        Head head = peer.readHead();
-        assertThat(head.status()).isEqualTo(200);
-        assertThat(head.headers()).containsEntry("x-accel-buffering", "no");
+        assertThat(peer.readHeaders().status()).isEqualTo(100);
+        ResponseHeaders headers = peer.readHeaders();
+        assertThat(headers.status()).isEqualTo(200);
+        assertThat(headers.fields()).containsEntry("x-accel-buffering", "no");
         return peer;
     }
 
@@ -97,7 +97,7 @@ class EchoTest {
                     .with(header, "a")
                     .bytes());
 
-            assertThat(peer.readHead().headers().get("x-rafthttp-proxied")).isEqualTo(proxied);
+            assertThat(peer.readHeaders().fields().get("x-rafthttp-proxied")).isEqualTo(proxied);
         }
     }
 
@@ -107,9 +107,9 @@ class EchoTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(path).with("x-rafthttp-instance", "a").bytes());
 
-            Head first = peer.readHead();
+            ResponseHeaders first = peer.readHeaders();
             assertThat(first.status()).isEqualTo(200);
-            assertThat(first.headers()).containsEntry("transfer-encoding", "chunked");
+            assertThat(first.fields()).containsEntry("transfer-encoding", "chunked");
         }
     }
 }

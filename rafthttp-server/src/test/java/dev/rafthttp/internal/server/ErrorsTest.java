@@ -46,7 +46,7 @@ class ErrorsTest {
         }
     }
 
-    static Stream<Arguments> heads() {
+    static Stream<Arguments> requests() {
         List<Request> requests = List.of(
                 Request.stream(StreamType.MSGAPP),
                 Request.stream(StreamType.MESSAGE),
@@ -60,13 +60,13 @@ class ErrorsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("heads")
-    void shouldAnswerWhenAnErrorIsThrownBeforeTheBodyIsRead(Request request, Failure failure) throws Exception {
+    @MethodSource("requests")
+    void shouldRespondWhenAnErrorIsThrownBeforeTheBodyIsRead(Request request, Failure failure) throws Exception {
         member.failure = failure;
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());
 
-            assertThat(peer.readHead().status()).isEqualTo(503);
+            assertThat(peer.readHeaders().status()).isEqualTo(503);
             peer.readToEndOfConnection();
         }
 
@@ -76,7 +76,7 @@ class ErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldAnswerAPostWhenRaftThrowsAnError(Failure failure) throws Exception {
+    void shouldRespondToAPostWhenRaftThrowsAnError(Failure failure) throws Exception {
         member.raft = message -> {
             throw failure.get();
         };
@@ -91,8 +91,8 @@ class ErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldAnswerASnapshotWhenItsReceiverThrowsAnError(Failure failure) throws Exception {
-        member.snapshots = (message, database) -> {
+    void shouldRespondToASnapshotWhenItsReceiverThrowsAnError(Failure failure) throws Exception {
+        member.snapshots = (message, snapshotData) -> {
             throw failure.get();
         };
 

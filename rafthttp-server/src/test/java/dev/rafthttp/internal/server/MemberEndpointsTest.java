@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What members ask one another beside Raft, byte for byte as etcd answers it. */
+/** What members ask one another beside Raft, byte for byte as etcd serves it. */
 class MemberEndpointsTest {
     private static final Pattern HEALTH = Pattern.compile("\\{\"OK\":true,\"Now\":\"([^\"]+)\"}\n");
 
@@ -32,7 +32,7 @@ class MemberEndpointsTest {
 
     @Test
     void shouldSayThatItIsWellAndWhatTimeItHas() throws Exception {
-        Answer response = ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
+        Response response = ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
 
         assertThat(response.status()).isEqualTo(200);
         assertThat(response.header("Content-Type")).isEqualTo("application/json");
@@ -44,7 +44,7 @@ class MemberEndpointsTest {
     }
 
     @Test
-    void shouldAnswerAnyoneEvenBeforeTheTransportRuns() throws Exception {
+    void shouldRespondToAnyoneEvenBeforeTheTransportRuns() throws Exception {
         member.running = false;
 
         Request bare = new Request("GET", Protocol.PROBING_PATH)
@@ -54,13 +54,13 @@ class MemberEndpointsTest {
         assertThat(ScriptedPeer.exchange(member, bare, new byte[0]).status()).isEqualTo(200);
     }
 
-    private Answer get(String path) throws Exception {
+    private Response get(String path) throws Exception {
         return ScriptedPeer.exchange(member, new Request("GET", path), new byte[0]);
     }
 
     @Test
     void shouldTellItsVersion() throws Exception {
-        Answer response = get("/version");
+        Response response = get("/version");
 
         assertThat(response.status()).isEqualTo(200);
         assertThat(response.header("Content-Type")).isEqualTo("application/json");
@@ -72,7 +72,7 @@ class MemberEndpointsTest {
     void shouldTellWhoTheMembersAreByID() throws Exception {
         member.addPeer(MemberId.parse("bf6e0f83ce820b52"));
 
-        Answer response = get("/members");
+        Response response = get("/members");
 
         assertThat(response.status()).isEqualTo(200);
         assertThat(response.header("Content-Type")).isEqualTo("application/json");
@@ -85,7 +85,7 @@ class MemberEndpointsTest {
 
     @Test
     void shouldSayThatNoDowngradeIsUnderWay() throws Exception {
-        Answer response = get("/downgrade/enabled");
+        Response response = get("/downgrade/enabled");
 
         assertThat(response.status()).isEqualTo(200);
         assertThat(response.header("Content-Type")).startsWith("text/plain");
@@ -96,7 +96,7 @@ class MemberEndpointsTest {
     @ParameterizedTest
     @ValueSource(strings = {"/", "/nothing", "/members/", "/members/promote/2", "/version/x", "/raft/", "/health"})
     void shouldSayInPlainTextThatAnythingElseIsNotThere(String path) throws Exception {
-        Answer response = get(path);
+        Response response = get(path);
 
         assertThat(response.status()).isEqualTo(404);
         assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
@@ -108,7 +108,7 @@ class MemberEndpointsTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send("GET /version HTTP/1.1\r\n\r\n");
 
-            Answer response = peer.readResponse();
+            Response response = peer.readResponse();
 
             assertThat(response.status()).isEqualTo(400);
             assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
@@ -133,7 +133,7 @@ class MemberEndpointsTest {
     @ParameterizedTest
     @MethodSource("wrongMethods")
     void shouldAllowOneMethodOnly(String method, String path, String allowed) throws Exception {
-        Answer response =
+        Response response =
                 ScriptedPeer.exchange(member, new Request(method, path).with("X-Secret", "echoed"), new byte[0]);
 
         assertThat(response.status()).isEqualTo(405);

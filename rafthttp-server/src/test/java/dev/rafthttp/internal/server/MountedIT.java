@@ -10,8 +10,8 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
@@ -206,8 +206,8 @@ class MountedIT {
                         context(two, both), Request.stream(StreamType.MESSAGE).without("Expect"));
                 ScriptedPeer post =
                         send(context(two, both), Request.post(vote.length).with("Expect", "100-continue"))) {
-            assertThat(stream.readHead().status()).isEqualTo(200);
-            assertThat(post.readHead().status()).isEqualTo(100);
+            assertThat(stream.readHeaders().status()).isEqualTo(200);
+            assertThat(post.readHeaders().status()).isEqualTo(100);
 
             Files.writeString(list, TestCa.pem(ca.revoke(TlsMaterial.load(two).certificate())));
 
@@ -231,7 +231,7 @@ class MountedIT {
     private String ask(SSLContext as, Request request, byte[] body) throws IOException {
         try (ScriptedPeer peer = send(as, request)) {
             peer.send(body);
-            Answer response = peer.readResponse();
+            Response response = peer.readResponse();
             return (response.status() + " " + response.body()).strip();
         }
     }

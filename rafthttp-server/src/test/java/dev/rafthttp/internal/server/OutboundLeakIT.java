@@ -57,7 +57,7 @@ class OutboundLeakIT {
                 .build();
         try (ScriptedPeer peer = ScriptedPeer.onPull(member, type)) {
             Peer reader = Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
-            // The head of the response comes a moment before.
+            // The headers of the response come a moment before.
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> reader.isAttached(type));
             reader.send(message);
             switch (cycle % 3) {

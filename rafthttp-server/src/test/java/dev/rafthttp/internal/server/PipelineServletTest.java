@@ -10,8 +10,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -187,7 +187,7 @@ class PipelineServletTest {
             throws Exception {
         given.accept(member);
 
-        Answer response = ScriptedPeer.exchange(member, request, body);
+        Response response = ScriptedPeer.exchange(member, request, body);
 
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.body()).isEqualTo(words + "\n");
@@ -223,7 +223,7 @@ class PipelineServletTest {
 
     /**
      * Such a client writes everything, and looks for a response after that: what is unread at the close resets the
-     * answer.
+     * response.
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -233,14 +233,14 @@ class PipelineServletTest {
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
                 : Request.post(body.length);
         // The server reads what still comes for half a second only, in which a busy machine may not send all of it.
-        Answer response = await().ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> answerAfter(request, body, isChunked), any -> true);
+        Response response = await().ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> responseAfter(request, body, isChunked), any -> true);
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(response.body()).isEqualTo(TOO_LARGE + "\n");
     }
 
-    private Answer answerAfter(Request request, byte[] body, boolean isChunked) throws IOException {
+    private Response responseAfter(Request request, byte[] body, boolean isChunked) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());
             if (isChunked) {
@@ -261,7 +261,7 @@ class PipelineServletTest {
             body[i] = 0x3a;
         }
 
-        Answer response = ScriptedPeer.exchange(member, Request.post(LIMIT), body);
+        Response response = ScriptedPeer.exchange(member, Request.post(LIMIT), body);
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(member.processed).isEmpty();
@@ -269,7 +269,7 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldRefuseABodyWhenAllThatIsBeingReceivedLeavesNoRoom() throws Exception {
+    void shouldRefuseABodyWhenAllThatIsBeingReceivedLeavesNoSpace() throws Exception {
         byte[] body = Message.newBuilder(VOTE)
                 .setContext(ByteString.copyFrom(new byte[LIMIT - 100]))
                 .build()
@@ -278,7 +278,7 @@ class PipelineServletTest {
         MemoryBudget.Charge others = member.received.open();
         others.cover(member.received.maxBytes());
 
-        Answer response = ScriptedPeer.exchange(member, Request.post(body.length), body);
+        Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
 
         assertThat(response.status()).isEqualTo(503);
         assertThat(response.body()).isEqualTo("no memory for the raft message\n");
@@ -293,8 +293,8 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldAnswerWithoutBodyWhenRaftHasTakenTheMessage() throws Exception {
-        Answer response = ScriptedPeer.exchange(member, post(), BODY);
+    void shouldRespondWithoutBodyWhenRaftHasTakenTheMessage() throws Exception {
+        Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
@@ -330,15 +330,15 @@ class PipelineServletTest {
     }
 
     @Test
-    void shouldAnswerOnlyAfterRaftHasTakenTheMessage() throws Exception {
-        member.room.holdWhen(message -> true);
+    void shouldRespondOnlyAfterRaftHasTakenTheMessage() throws Exception {
+        member.backpressure.holdWhen(message -> true);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(BODY);
-            await().until(() -> member.room.held() == 1);
+            await().until(() -> member.backpressure.held() == 1);
             assertThat(peer.hasResponse()).isFalse();
 
-            member.room.release();
+            member.backpressure.release();
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
@@ -346,15 +346,16 @@ class PipelineServletTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void shouldTakeTheMessageOfAMemberThatIsNoPeerOnlyWhenItBecomesARemote(boolean isAllowed) throws Exception {
-        MemberId stranger = new MemberId(0x77);
-        byte[] body = VOTE.toBuilder().setFrom(stranger.value()).build().toByteArray();
+        MemberId unknown = new MemberId(0x77);
+        byte[] body = VOTE.toBuilder().setFrom(unknown.value()).build().toByteArray();
         member.joining = isAllowed;
 
-        Answer named = ScriptedPeer.exchange(
-                member, Request.post(body.length).with(Protocol.SERVER_FROM, stranger.toString()), body);
-        Answer unnamed = ScriptedPeer.exchange(member, Request.post(body.length).without(Protocol.SERVER_FROM), body);
+        Response named = ScriptedPeer.exchange(
+                member, Request.post(body.length).with(Protocol.SERVER_FROM, unknown.toString()), body);
+        Response unnamed =
+                ScriptedPeer.exchange(member, Request.post(body.length).without(Protocol.SERVER_FROM), body);
 
-        assertThat(member.introduced).containsOnly(Map.entry(stranger, "http://127.0.0.1:2380"));
+        assertThat(member.introduced).containsOnly(Map.entry(unknown, "http://127.0.0.1:2380"));
         assertThat(member.processed).hasSize(isAllowed ? 2 : 0);
         assertThat(List.of(named, unnamed))
                 .extracting(
@@ -393,7 +394,7 @@ class PipelineServletTest {
 
     @Test
     void shouldRefuseAnExpectedBodyBeforeItIsSentWhenItsLengthIsAboveTheLimit() throws Exception {
-        Answer response =
+        Response response =
                 ScriptedPeer.exchange(member, Request.post(LIMIT + 1).with("Expect", "100-continue"), new byte[0]);
 
         assertThat(response.status()).isEqualTo(413);
@@ -406,7 +407,7 @@ class PipelineServletTest {
             peer.sendChunk(BODY);
             peer.send("no chunk\r\n");
 
-            Answer response = peer.readResponse();
+            Response response = peer.readResponse();
             assertThat(response.status()).isEqualTo(400);
             assertThat(response.body()).isEqualTo("error reading raft message\n");
         }
@@ -438,9 +439,9 @@ class PipelineServletTest {
     void shouldLeaveTheShareOfAPeerToItsStreamsWhenSomebodyPostsInItsName() throws Exception {
         member.close();
         member = new ReceivingMember();
-        try (ScriptedPeer stranger = new ScriptedPeer(member.url())) {
-            stranger.send(Request.post(2 << 20).bytes());
-            stranger.send(new byte[1 << 20]);
+        try (ScriptedPeer client = new ScriptedPeer(member.url())) {
+            client.send(Request.post(2 << 20).bytes());
+            client.send(new byte[1 << 20]);
 
             await().until(() -> member.received.bytes() > 0);
             assertThat(member.received
@@ -507,7 +508,7 @@ class PipelineServletTest {
         member = ReceivingMember.acceptingUnknownTypes(asks);
         byte[] body = Frames.ofUnknownType().toByteArray();
 
-        Answer response = ScriptedPeer.exchange(member, Request.post(body.length), body);
+        Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
 
         assertThat(response.status()).isEqualTo(asks ? 204 : 400);
         assertThat(member.processed).hasSize(asks ? 1 : 0);

@@ -83,7 +83,7 @@ public class PostFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldDeliverAndAnswerOnceOrRefuseWhateverIsPosted(byte[] input) {
+    void shouldDeliverAndRespondOnceOrRefuseWhateverIsPosted(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -110,7 +110,7 @@ public class PostFuzzTest {
 
         void check() {
             PROCESSED.clear();
-            checkHeadOfStream();
+            checkHeadersOfStream();
             HttpServletRequest request = Doing.as(HttpServletRequest.class, this::responseOfRequest);
             try {
                 GUARD.checkCluster(request);
@@ -133,7 +133,7 @@ public class PostFuzzTest {
             }
         }
 
-        private void checkHeadOfStream() {
+        private void checkHeadersOfStream() {
             HttpServletRequest request = Doing.as(HttpServletRequest.class, this::responseOfRequest);
             try {
                 assertThat(GUARD.streamSender(headers.get("X-Server-From"), request))

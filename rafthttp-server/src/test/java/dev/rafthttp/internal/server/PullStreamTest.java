@@ -15,9 +15,9 @@ import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
-import dev.rafthttp.internal.server.ScriptedPeer.Head;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -113,15 +113,15 @@ class PullStreamTest {
         return frames(List.of(messages));
     }
 
-    /** etcd 3.4.23 was seen to answer with these and {@code Date}. */
+    /** etcd 3.4.23 was seen to respond with these and {@code Date}. */
     @ParameterizedTest
     @EnumSource
-    void shouldAnswerAtOnceAndAsEtcdDoesWhenNothingIsToBeSent(StreamType type) throws Exception {
+    void shouldRespondAtOnceAndAsEtcdDoesWhenNothingIsToBeSent(StreamType type) throws Exception {
         try (ScriptedPeer reader = new ScriptedPeer(member.url())) {
             reader.send(Request.pull(type).bytes());
 
-            assertThat(reader.readHead())
-                    .isEqualTo(new Head(
+            assertThat(reader.readHeaders())
+                    .isEqualTo(new ResponseHeaders(
                             200,
                             Map.of(
                                     "x-server-version",
@@ -151,7 +151,7 @@ class PullStreamTest {
             peer.send(Request.pull("/raft/stream/msgapp/" + reader)
                     .with("X-Raft-To", writer.toString())
                     .bytes());
-            assertThat(peer.readHead().status()).isEqualTo(200);
+            assertThat(peer.readHeaders().status()).isEqualTo(200);
             Peer to = Objects.requireNonNull(asEtcd.peers.get(reader));
             await().until(() ->
                     Objects.requireNonNull(to.status().lanes().get(Lane.MSGAPP)).attached());
@@ -303,7 +303,7 @@ class PullStreamTest {
             assertThat(messages.isCut()).isTrue();
             assertThat(msgApps.isCut()).isTrue();
         }
-        Answer response = ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
+        Response response = ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
         assertThat(response.body()).isEqualTo("error sender not found\n");
         await().until(() -> member.connections() == 0);
     }
@@ -313,7 +313,7 @@ class PullStreamTest {
         peer().close();
         try (ScriptedPeer reader = new ScriptedPeer(member.url())) {
             reader.send(Request.pull(StreamType.MESSAGE).bytes());
-            assertThat(reader.readHead().status()).isEqualTo(200);
+            assertThat(reader.readHeaders().status()).isEqualTo(200);
             assertThat(reader.isCut()).isTrue();
         }
     }
@@ -376,7 +376,7 @@ class PullStreamTest {
         LifeCycle.start(server);
         try (ScriptedPeer reader = new ScriptedPeer(URI.create("http://127.0.0.1:" + connector.getLocalPort()))) {
             reader.send(Request.pull(StreamType.MESSAGE).bytes());
-            assertThat(reader.readHead().status()).isEqualTo(200);
+            assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitAttached(StreamType.MESSAGE);
 
             peer().send(heartbeat(1));

@@ -7,8 +7,8 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Head;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import java.nio.charset.StandardCharsets;
@@ -41,10 +41,10 @@ class PushStreamTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(type).bytes());
 
-            assertThat(peer.readHead().status()).isEqualTo(100);
-            Head accepted = peer.readHead();
+            assertThat(peer.readHeaders().status()).isEqualTo(100);
+            ResponseHeaders accepted = peer.readHeaders();
             assertThat(accepted.status()).isEqualTo(200);
-            assertThat(accepted.headers())
+            assertThat(accepted.fields())
                     .containsEntry("x-server-version", "3.6.0")
                     .containsEntry("x-etcd-cluster-id", "cafe")
                     .containsEntry("content-type", Protocol.OCTETS)
@@ -58,7 +58,7 @@ class PushStreamTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).without("Expect").bytes());
 
-            assertThat(peer.readHead().status()).isEqualTo(200);
+            assertThat(peer.readHeaders().status()).isEqualTo(200);
         }
     }
 
@@ -75,13 +75,13 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldTakeFramesThatCameWithTheHead() throws Exception {
+    void shouldTakeFramesThatCameWithTheHeaders() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         byte[] frame = frames.of(frames.message(7));
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            String head = new String(Request.stream(StreamType.MESSAGE).bytes(), StandardCharsets.US_ASCII);
-            peer.send(head + Integer.toHexString(frame.length) + "\r\n" + new String(frame, StandardCharsets.ISO_8859_1)
-                    + "\r\n");
+            String headers = new String(Request.stream(StreamType.MESSAGE).bytes(), StandardCharsets.US_ASCII);
+            peer.send(headers + Integer.toHexString(frame.length) + "\r\n"
+                    + new String(frame, StandardCharsets.ISO_8859_1) + "\r\n");
             await().until(() -> member.processed.size() == 1);
         }
         assertThat(member.processed).containsExactly(frames.message(7));
@@ -155,8 +155,8 @@ class PushStreamTest {
             others.send(Request.stream(StreamType.MESSAGE)
                     .with(Protocol.SERVER_FROM, other.toString())
                     .bytes());
-            others.readHead();
-            others.readHead();
+            others.readHeaders();
+            others.readHeaders();
             messages.sendChunk(frames.of(frames.message(1)));
             messages.readAcksUpTo(1);
             others.sendChunk(frames.of(
@@ -190,7 +190,7 @@ class PushStreamTest {
                     .with(Protocol.SERVER_VERSION, "v3.8.0")
                     .bytes());
 
-            assertThat(peer.readHead().status()).isEqualTo(200);
+            assertThat(peer.readHeaders().status()).isEqualTo(200);
         }
     }
 }

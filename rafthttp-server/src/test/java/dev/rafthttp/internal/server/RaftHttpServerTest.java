@@ -123,7 +123,7 @@ class RaftHttpServerTest {
 
     @Test
     void shouldCloseInTimeWhenRaftHoldsUpStreamsAndPosts() throws Exception {
-        member.room.holdWhen(message -> true);
+        member.backpressure.holdWhen(message -> true);
         Frames frames = new Frames(StreamType.MESSAGE);
         Frames apps = new Frames(StreamType.MSGAPP);
         byte[] body = frames.message(1).toByteArray();
@@ -134,7 +134,7 @@ class RaftHttpServerTest {
             msgApps.sendChunk(apps.of(apps.message(1)));
             post.send(Request.post(body.length).bytes());
             post.send(body);
-            await().until(() -> member.room.held() == 3);
+            await().until(() -> member.backpressure.held() == 3);
 
             CompletableFuture<Void> closed = CompletableFuture.runAsync(member::closeServer);
 
@@ -158,8 +158,8 @@ class RaftHttpServerTest {
             Frames frames = new Frames(StreamType.MSGAPP);
             try (ScriptedPeer peer = new ScriptedPeer(url)) {
                 peer.send(Request.stream(StreamType.MSGAPP).bytes());
-                assertThat(peer.readHead().status()).isEqualTo(100);
-                assertThat(peer.readHead().status()).isEqualTo(200);
+                assertThat(peer.readHeaders().status()).isEqualTo(100);
+                assertThat(peer.readHeaders().status()).isEqualTo(200);
                 peer.sendChunk(frames.of(frames.message(1)));
                 peer.readAcksUpTo(1);
             }

@@ -57,14 +57,14 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
     final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
-    final Backpressure room = new Backpressure(processed::add);
+    final Backpressure backpressure = new Backpressure(processed::add);
     final MemoryBudget received = new MemoryBudget(256 << 20);
     volatile boolean running = true;
 
     /** Whether a member that introduces itself becomes a remote. */
     volatile boolean joining;
 
-    /** Thrown while the head of a request is looked at; null: nothing. */
+    /** Thrown while the headers of a request are looked at; null: nothing. */
     volatile @Nullable Supplier<Error> failure;
 
     volatile Raft raft = message -> {};
@@ -164,7 +164,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         return new RaftServlets(
                 environment,
                 this,
-                (snapshot, database) -> snapshots.receive(snapshot, database),
+                (snapshot, snapshotData) -> snapshots.receive(snapshot, snapshotData),
                 Optional.empty(),
                 Optional.empty());
     }
@@ -261,7 +261,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     @Override
     public CompletionStage<Void> process(Message message) throws Exception {
         raft.take(message);
-        return room.take(message);
+        return backpressure.take(message);
     }
 
     @Override

@@ -44,7 +44,7 @@ class RestartedMemberTest {
                 ScriptedPeer other = new ScriptedPeer(one.urls().get(0))) {
             one.addPeer(ReceivingMember.PEER, List.of(url));
             other.send(stream.bytes());
-            assertThat(other.readHead().status()).isEqualTo(200);
+            assertThat(other.readHeaders().status()).isEqualTo(200);
             other.sendChunk(alive);
             assertThat(other.readAck()).isZero();
 
@@ -56,7 +56,7 @@ class RestartedMemberTest {
                         two.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
                 try (ScriptedPeer again = new ScriptedPeer(one.urls().get(0))) {
                     again.send(stream.bytes());
-                    assertThat(again.readHead().status()).isEqualTo(503);
+                    assertThat(again.readHeaders().status()).isEqualTo(503);
                 }
                 two.send(Frames.message(MessageType.MsgHeartbeat, 1));
                 await().until(() -> raft.processed().size() == 1);

@@ -41,21 +41,21 @@ final class ScriptedPeer implements AutoCloseable {
         in = new BufferedInputStream(socket.getInputStream());
     }
 
-    /** The head of a response. Header names in lower case. */
-    record Head(int status, Map<String, String> headers) {}
+    /** The status and headers of a response. Header names in lower case. */
+    record ResponseHeaders(int status, Map<String, String> fields) {}
 
     /** A response that is not a stream. */
-    record Answer(Head head, String body) {
+    record Response(ResponseHeaders headers, String body) {
         int status() {
-            return head.status;
+            return headers.status;
         }
 
         @Nullable String header(String name) {
-            return head.headers.get(name.toLowerCase(Locale.ROOT));
+            return headers.fields.get(name.toLowerCase(Locale.ROOT));
         }
     }
 
-    /** The head of a request of peer 2 to member 1, to be changed where a test wants it wrong. */
+    /** The headers of a request of peer 2 to member 1, to be changed where a test wants it wrong. */
     static final class Request {
         private final String line;
         private final Map<String, String> headers = new TreeMap<>();
@@ -121,10 +121,10 @@ final class ScriptedPeer implements AutoCloseable {
         }
 
         byte[] bytes() {
-            StringBuilder head = new StringBuilder(line);
+            StringBuilder text = new StringBuilder(line);
             headers.forEach((name, value) ->
-                    head.append(name).append(": ").append(value).append("\r\n"));
-            return head.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII);
+                    text.append(name).append(": ").append(value).append("\r\n"));
+            return text.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII);
         }
     }
 
@@ -132,8 +132,8 @@ final class ScriptedPeer implements AutoCloseable {
     static ScriptedPeer onStream(ReceivingMember member, StreamType type) throws IOException {
         ScriptedPeer peer = new ScriptedPeer(member.url());
         peer.send(Request.stream(type).bytes());
-        expectStatus(peer.readHead(), 100);
-        expectStatus(peer.readHead(), 200);
+        expectStatus(peer.readHeaders(), 100);
+        expectStatus(peer.readHeaders(), 200);
         return peer;
     }
 
@@ -141,18 +141,18 @@ final class ScriptedPeer implements AutoCloseable {
     static ScriptedPeer onPull(ReceivingMember member, StreamType type) throws IOException {
         ScriptedPeer peer = new ScriptedPeer(member.url());
         peer.send(Request.pull(type).bytes());
-        expectStatus(peer.readHead(), 200);
+        expectStatus(peer.readHeaders(), 200);
         return peer;
     }
 
-    private static void expectStatus(Head head, int status) {
-        if (head.status != status) {
-            throw new AssertionError("answered " + head + " instead of " + status);
+    private static void expectStatus(ResponseHeaders headers, int status) {
+        if (headers.status != status) {
+            throw new AssertionError("responded with " + headers + " instead of " + status);
         }
     }
 
     /** Sends one request and reads its response. */
-    static Answer exchange(ReceivingMember member, Request request, byte[] body) throws IOException {
+    static Response exchange(ReceivingMember member, Request request, byte[] body) throws IOException {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(request.bytes());
             peer.send(body);
@@ -182,7 +182,7 @@ final class ScriptedPeer implements AutoCloseable {
         send("0\r\n\r\n");
     }
 
-    Head readHead() throws IOException {
+    ResponseHeaders readHeaders() throws IOException {
         String statusLine = readLine();
         Map<String, String> headers = new TreeMap<>();
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
@@ -191,7 +191,7 @@ final class ScriptedPeer implements AutoCloseable {
                     line.substring(0, colon).toLowerCase(Locale.ROOT),
                     line.substring(colon + 1).strip());
         }
-        return new Head(Integer.parseInt(statusLine.split(" ")[1]), headers);
+        return new ResponseHeaders(Integer.parseInt(statusLine.split(" ")[1]), headers);
     }
 
     boolean hasResponse() throws IOException {
@@ -210,11 +210,11 @@ final class ScriptedPeer implements AutoCloseable {
         }
     }
 
-    Answer readResponse() throws IOException {
-        Head head = readHead();
-        int length = Integer.parseInt(head.headers.getOrDefault("content-length", "0"));
+    Response readResponse() throws IOException {
+        ResponseHeaders headers = readHeaders();
+        int length = Integer.parseInt(headers.fields.getOrDefault("content-length", "0"));
         byte[] body = in.readNBytes(length);
-        return new Answer(head, new String(body, StandardCharsets.US_ASCII));
+        return new Response(headers, new String(body, StandardCharsets.US_ASCII));
     }
 
     /** The next acknowledgement of a stream's response; throws if the response has ended. */
@@ -222,7 +222,7 @@ final class ScriptedPeer implements AutoCloseable {
         return ByteBuffer.wrap(readBytes(Long.BYTES)).getLong();
     }
 
-    /** The next bytes of a stream's response, without its chunks' heads; throws if the response ends before. */
+    /** The next bytes of a stream's response, without its chunk headers; throws if the response ends before. */
     byte[] readBytes(int count) throws IOException {
         byte[] bytes = new byte[count];
         for (int at = 0; at < count; ) {

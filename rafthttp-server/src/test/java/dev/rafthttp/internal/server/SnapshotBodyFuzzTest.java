@@ -34,7 +34,7 @@ public class SnapshotBodyFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldGiveTheMessageAndLeaveTheDatabaseOrRefuseWhateverArrives(byte[] input) {
+    void shouldGiveTheMessageAndLeaveTheSnapshotDataOrRefuseWhateverArrives(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -57,10 +57,10 @@ class SnapshotIdleTest {
     }
 
     @Test
-    void shouldAnswerWhenStoringTakesLongerThanAConnectionMayBeIdle() throws Exception {
+    void shouldRespondWhenStoringTakesLongerThanAConnectionMayBeIdle() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
-        member.snapshots = (snapshot, database) -> {
-            database.readAllBytes();
+        member.snapshots = (snapshot, snapshotData) -> {
+            snapshotData.readAllBytes();
             assertThat(never.await(2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)).isFalse();
             return RaftCallback.TAKEN;
         };

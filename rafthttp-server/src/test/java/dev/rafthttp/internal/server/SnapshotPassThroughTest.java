@@ -10,7 +10,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.nio.file.Files;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A frontend that stores nothing. It sends each snapshot on while it arrives, in the name of its sender. */
 class SnapshotPassThroughTest {
-    private static final byte[] DATABASE = database();
-    private static final byte[] BODY = body(MESSAGE, DATABASE);
+    private static final byte[] SNAPSHOT_DATA = snapshotData();
+    private static final byte[] BODY = body(MESSAGE, SNAPSHOT_DATA);
 
     private final ReceivingMember frontend = new ReceivingMember();
     private final ReceivingMember target = new ReceivingMember();
@@ -44,7 +44,7 @@ class SnapshotPassThroughTest {
 
     private FileSnapshotStore store;
 
-    private static byte[] database() {
+    private static byte[] snapshotData() {
         byte[] bytes = new byte[3 << 20];
         new Random(1).nextBytes(bytes);
         return bytes;
@@ -54,8 +54,8 @@ class SnapshotPassThroughTest {
     void start() {
         store = new FileSnapshotStore(folder);
         target.snapshots = SnapshotReceiver.storing(store, target);
-        frontend.snapshots = (snapshot, database) -> {
-            proxy.sendSnapshot(snapshot, database, -1).toCompletableFuture().get();
+        frontend.snapshots = (snapshot, snapshotData) -> {
+            proxy.sendSnapshot(snapshot, snapshotData, -1).toCompletableFuture().get();
             return RaftCallback.TAKEN;
         };
         proxy.addPeer(ReceivingMember.ID, List.of(target.url()));
@@ -69,7 +69,7 @@ class SnapshotPassThroughTest {
         target.close();
     }
 
-    private Answer exchange() throws Exception {
+    private Response exchange() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(frontend.url())) {
             peer.send(chunked().bytes());
             for (int from = 0; from < BODY.length; from += 100_000) {
@@ -85,7 +85,7 @@ class SnapshotPassThroughTest {
         assertThat(exchange().status()).isEqualTo(204);
 
         assertThat(target.processed).containsExactly(MESSAGE);
-        assertThat(store.path(6, 42)).hasBinaryContent(DATABASE);
+        assertThat(store.path(6, 42)).hasBinaryContent(SNAPSHOT_DATA);
         assertThat(frontend.processed).isEmpty();
     }
 
@@ -93,7 +93,7 @@ class SnapshotPassThroughTest {
     void shouldTellTheSenderWhenTheTargetSaysItWasRemoved() throws Exception {
         target.removed.add(ReceivingMember.PEER);
 
-        Answer response = exchange();
+        Response response = exchange();
 
         assertThat(response.status()).isEqualTo(403);
         assertThat(response.body()).isEqualTo("cannot process message from removed member\n");
@@ -105,12 +105,12 @@ class SnapshotPassThroughTest {
             throw new IllegalStateException("stopped");
         };
 
-        Answer response = exchange();
+        Response response = exchange();
 
         assertThat(response.status()).isEqualTo(500);
         assertThat(response.body())
                 .isEqualTo("failed to process raft message (peer 1 at " + target.url()
-                        + " answered 500 \"failed to process raft message (stopped)\")\n");
+                        + " responded with 500 \"failed to process raft message (stopped)\")\n");
     }
 
     @Test

@@ -24,24 +24,24 @@ final class SnapshotPosts {
                         .setMetadata(SnapshotMetadata.newBuilder().setTerm(6).setIndex(index)));
     }
 
-    /** The body: a message, and the database after it. */
-    static byte[] body(Message message, byte[] database) {
+    /** The body: a message, and the snapshot data after it. */
+    static byte[] body(Message message, byte[] snapshotData) {
         byte[] bytes = message.toByteArray();
-        return ByteBuffer.allocate(Long.BYTES + bytes.length + database.length)
+        return ByteBuffer.allocate(Long.BYTES + bytes.length + snapshotData.length)
                 .putLong(bytes.length)
                 .put(bytes)
-                .put(database)
+                .put(snapshotData)
                 .array();
     }
 
-    /** The head of one with a length. */
+    /** The headers of one with a length. */
     static Request withLength(long length) {
         return new Request("POST", Protocol.SNAPSHOT_PATH)
                 .with("Content-Type", Protocol.OCTETS)
                 .with("Content-Length", Long.toString(length));
     }
 
-    /** The head of a chunked one, as etcd sends it. */
+    /** The headers of a chunked one, as etcd sends it. */
     static Request chunked() {
         return withLength(0).without("Content-Length").with("Transfer-Encoding", "chunked");
     }

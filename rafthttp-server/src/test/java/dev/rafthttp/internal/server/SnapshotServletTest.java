@@ -18,8 +18,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -54,14 +54,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * {@code POST /raft/snapshot}: which databases are stored, how others are refused, and that an incomplete one is never
+ * {@code POST /raft/snapshot}: which snapshots are stored, how others are refused, and that an incomplete one is never
  * stored.
  */
 class SnapshotServletTest {
     private static final int LIMIT = 1 << 20;
-    private static final byte[] DATABASE = database();
-    private static final byte[] BODY = body(MESSAGE, DATABASE);
-    private static final int HEAD = BODY.length - DATABASE.length;
+    private static final byte[] SNAPSHOT_DATA = snapshotData();
+    private static final byte[] BODY = body(MESSAGE, SNAPSHOT_DATA);
+    private static final int HEADER_BYTES = BODY.length - SNAPSHOT_DATA.length;
 
     @TempDir
     private Path folder;
@@ -69,7 +69,7 @@ class SnapshotServletTest {
     private ReceivingMember member;
     private FileSnapshotStore store;
 
-    private static byte[] database() {
+    private static byte[] snapshotData() {
         byte[] bytes = new byte[300_000];
         new Random(1).nextBytes(bytes);
         return bytes;
@@ -139,19 +139,19 @@ class SnapshotServletTest {
 
     @Test
     void shouldStoreAndProcessAndCountWhenABodyHasALength() throws Exception {
-        Answer response = ScriptedPeer.exchange(member, post(), BODY);
+        Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
-        assertThat(store.path(6, 42)).hasBinaryContent(DATABASE);
+        assertThat(store.path(6, 42)).hasBinaryContent(SNAPSHOT_DATA);
         assertThat(member.processed).containsExactly(MESSAGE);
         assertThat(member.snapshotOutcomes).containsExactly("received " + BODY.length);
         assertThat(member.peers.get(ReceivingMember.PEER).status().received()).isEqualTo(1);
     }
 
     @Test
-    void shouldTakeAnEmptyDatabase() throws Exception {
-        Answer response = ScriptedPeer.exchange(member, withLength(HEAD), Arrays.copyOf(BODY, HEAD));
+    void shouldTakeEmptySnapshotData() throws Exception {
+        Response response = ScriptedPeer.exchange(member, withLength(HEADER_BYTES), Arrays.copyOf(BODY, HEADER_BYTES));
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(store.path(6, 42)).isEmptyFile();
@@ -173,31 +173,31 @@ class SnapshotServletTest {
     void shouldAskForTheBodyWhenTheSenderExpectsThat() throws Exception {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().with("Expect", "100-continue").bytes());
-            assertThat(peer.readHead().status()).isEqualTo(100);
+            assertThat(peer.readHeaders().status()).isEqualTo(100);
             peer.send(BODY);
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
 
     @Test
-    void shouldAnswerOnlyAfterRaftHasTakenTheMessage() throws Exception {
-        member.room.holdWhen(message -> true);
+    void shouldRespondOnlyAfterRaftHasTakenTheMessage() throws Exception {
+        member.backpressure.holdWhen(message -> true);
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(BODY);
-            await().until(() -> member.room.held() == 1);
-            assertThat(store.path(6, 42)).hasBinaryContent(DATABASE);
+            await().until(() -> member.backpressure.held() == 1);
+            assertThat(store.path(6, 42)).hasBinaryContent(SNAPSHOT_DATA);
             assertThat(peer.hasResponse()).isFalse();
 
-            member.room.release();
+            member.backpressure.release();
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
 
     static Stream<Arguments> refusals() {
-        byte[] append = body(Frames.message(MessageType.MsgApp, 7), DATABASE);
+        byte[] append = body(Frames.message(MessageType.MsgApp, 7), SNAPSHOT_DATA);
         byte[] heartbeat =
-                body(Message.newBuilder().setType(MessageType.MsgHeartbeat).build(), DATABASE);
+                body(Message.newBuilder().setType(MessageType.MsgHeartbeat).build(), SNAPSHOT_DATA);
         byte[] noMessage = HexFormat.of().parseHex("0000000000000001" + "0f");
         return Stream.of(
                 refusal("other method", new Request("GET", Protocol.SNAPSHOT_PATH), 405, "Method Not Allowed"),
@@ -229,16 +229,24 @@ class SnapshotServletTest {
                         "Unsupported Media Type (Content-Encoding \"gzip\": expected a body that is not encoded)"),
                 refusal("no snapshot", append, 400, "wrong raft message type"),
                 refusal("link heartbeat", heartbeat, 400, "wrong raft message type"),
-                refusal("for another member", body(snapshot(42).setTo(9).build(), DATABASE), 412, "to field mismatch"),
-                refusal("from another member", body(snapshot(42).setFrom(9).build(), DATABASE), 404, "invalid from"),
-                refusal("from nobody", body(snapshot(42).clearFrom().build(), DATABASE), 404, "invalid from"),
+                refusal(
+                        "for another member",
+                        body(snapshot(42).setTo(9).build(), SNAPSHOT_DATA),
+                        412,
+                        "to field mismatch"),
+                refusal(
+                        "from another member",
+                        body(snapshot(42).setFrom(9).build(), SNAPSHOT_DATA),
+                        404,
+                        "invalid from"),
+                refusal("from nobody", body(snapshot(42).clearFrom().build(), SNAPSHOT_DATA), 404, "invalid from"),
                 refusal("sender without an ID", post().with(Protocol.SERVER_FROM, "b!"), 404, "invalid from"),
                 refusal("unknown sender", post().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
                 refusal("nothing", new byte[0], 400, "failed to decode raft message (EOF)"),
                 refusal("part of the length", new byte[7], 400, "failed to decode raft message (unexpected EOF)"),
                 refusal(
                         "part of the message",
-                        Arrays.copyOf(BODY, HEAD - 1),
+                        Arrays.copyOf(BODY, HEADER_BYTES - 1),
                         400,
                         "failed to decode raft message (unexpected EOF)"),
                 refusal("length only", Arrays.copyOf(BODY, 8), 400, "failed to decode raft message (unexpected EOF)"),
@@ -285,8 +293,8 @@ class SnapshotServletTest {
                 refusal(
                         "disk full",
                         post(),
-                        m -> m.snapshots = (message, database) -> {
-                            database.readNBytes(1000);
+                        m -> m.snapshots = (message, snapshotData) -> {
+                            snapshotData.readNBytes(1000);
                             throw new SnapshotStoreException(new IOException("disk full"));
                         },
                         500,
@@ -294,17 +302,17 @@ class SnapshotServletTest {
                 refusal(
                         "left unread",
                         post(),
-                        m -> m.snapshots = (message, database) -> {
-                            database.readNBytes(1000);
+                        m -> m.snapshots = (message, snapshotData) -> {
+                            snapshotData.readNBytes(1000);
                             return RaftCallback.TAKEN;
                         },
                         500,
                         "failed to process raft message (the receiver did not read the snapshot data beyond byte "
-                                + (HEAD + 1001) + ")"),
+                                + (HEADER_BYTES + 1001) + ")"),
                 refusal(
                         "removed, says the member behind a relay",
                         post(),
-                        m -> m.snapshots = (message, database) -> {
+                        m -> m.snapshots = (message, snapshotData) -> {
                             throw new RemovedMemberException(ReceivingMember.PEER, "removed");
                         },
                         403,
@@ -312,7 +320,7 @@ class SnapshotServletTest {
                 refusal(
                         "another cluster, says the member behind a relay",
                         post(),
-                        m -> m.snapshots = (message, database) -> {
+                        m -> m.snapshots = (message, snapshotData) -> {
                             throw new ClusterMismatchException("another");
                         },
                         412,
@@ -320,7 +328,7 @@ class SnapshotServletTest {
                 refusal(
                         "another version, says the member behind a relay",
                         post(),
-                        m -> m.snapshots = (message, database) -> {
+                        m -> m.snapshots = (message, snapshotData) -> {
                             throw new IncompatibleVersionException("old");
                         },
                         412,
@@ -348,7 +356,7 @@ class SnapshotServletTest {
             throws Exception {
         given.accept(member);
 
-        Answer response = ScriptedPeer.exchange(member, request, body);
+        Response response = ScriptedPeer.exchange(member, request, body);
 
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.body()).isEqualTo(words + "\n");
@@ -360,7 +368,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldCountASnapshotForAnotherMemberAndStoreNothing() throws Exception {
-        byte[] body = body(snapshot(42).setTo(9).build(), DATABASE);
+        byte[] body = body(snapshot(42).setTo(9).build(), SNAPSHOT_DATA);
 
         ScriptedPeer.exchange(member, withLength(body.length), body);
 
@@ -373,19 +381,19 @@ class SnapshotServletTest {
     void shouldRefuseWhenTheStoreFails() throws Exception {
         Files.delete(folder);
 
-        Answer response = ScriptedPeer.exchange(member, post(), BODY);
+        Response response = ScriptedPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(500);
         assertThat(response.body()).startsWith("failed to save KV snapshot (").contains(folder.toString());
         assertThat(member.processed).isEmpty();
-        assertThat(member.snapshotOutcomes).containsExactly("failed " + HEAD);
+        assertThat(member.snapshotOutcomes).containsExactly("failed " + HEADER_BYTES);
         Files.createDirectory(folder);
     }
 
     /** A receipt begins when the message is there, and is counted when it has ended. */
     private void expectNothingTakenOf(int sent) throws IOException {
         await().until(() -> member.connections() == 0);
-        if (sent >= HEAD) {
+        if (sent >= HEADER_BYTES) {
             await().untilAsserted(() -> assertThat(member.snapshotOutcomes)
                     .singleElement()
                     .asString()
@@ -395,7 +403,17 @@ class SnapshotServletTest {
     }
 
     static Stream<Integer> truncations() {
-        return Stream.of(0, 1, 7, 8, 9, HEAD - 1, HEAD, HEAD + 1, HEAD + (64 << 10), BODY.length - 1);
+        return Stream.of(
+                0,
+                1,
+                7,
+                8,
+                9,
+                HEADER_BYTES - 1,
+                HEADER_BYTES,
+                HEADER_BYTES + 1,
+                HEADER_BYTES + (64 << 10),
+                BODY.length - 1);
     }
 
     @ParameterizedTest
@@ -449,9 +467,9 @@ class SnapshotServletTest {
 
     /** As a relay's may, whose other end says more. */
     @Test
-    void shouldNotBelieveAReceiverThatMakesNothingOfATruncatedDatabase() throws Exception {
-        member.snapshots = (message, database) -> {
-            try (InputStream in = database) {
+    void shouldNotBelieveAReceiverThatMakesNothingOfTruncatedSnapshotData() throws Exception {
+        member.snapshots = (message, snapshotData) -> {
+            try (InputStream in = snapshotData) {
                 in.transferTo(OutputStream.nullOutputStream());
             } catch (IOException swallowed) {
                 member.processed.add(message);
@@ -486,11 +504,11 @@ class SnapshotServletTest {
                 ScriptedPeer peer = new ScriptedPeer(member.url());
                 slow.add(peer);
                 peer.send(post().bytes());
-                peer.send(Arrays.copyOf(BODY, HEAD));
+                peer.send(Arrays.copyOf(BODY, HEADER_BYTES));
             }
             await().until(() -> stored().size() == SnapshotSlots.PER_SENDER);
 
-            Answer response = ScriptedPeer.exchange(member, post(), BODY);
+            Response response = ScriptedPeer.exchange(member, post(), BODY);
             assertThat(response.status()).isEqualTo(503);
             assertThat(response.body()).isEqualTo("too many snapshots are being received\n");
             byte[] vote = Frames.message(MessageType.MsgVote, 7).toByteArray();
@@ -528,16 +546,16 @@ class SnapshotServletTest {
     }
 
     @Test
-    void shouldTakeALargeMessageBeforeTheDatabase() throws Exception {
+    void shouldTakeALargeMessageBeforeTheSnapshotData() throws Exception {
         Message large = snapshot(43)
                 .setContext(ByteString.copyFrom(new byte[LIMIT - 1000]))
                 .build();
-        byte[] body = body(large, DATABASE);
+        byte[] body = body(large, SNAPSHOT_DATA);
 
         assertThat(ScriptedPeer.exchange(member, withLength(body.length), body).status())
                 .isEqualTo(204);
 
         assertThat(member.processed).containsExactly(large);
-        assertThat(store.path(6, 43)).hasBinaryContent(DATABASE);
+        assertThat(store.path(6, 43)).hasBinaryContent(SNAPSHOT_DATA);
     }
 }

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.nio.ByteBuffer;
@@ -37,11 +37,11 @@ class StreamEndTest {
     }
 
     private void holdUpMessage(long index) {
-        member.room.holdWhen(message -> message.getIndex() == index);
+        member.backpressure.holdWhen(message -> message.getIndex() == index);
     }
 
     private void awaitHeld() {
-        await().until(() -> member.room.held() == 1);
+        await().until(() -> member.backpressure.held() == 1);
     }
 
     @AfterEach
@@ -75,7 +75,7 @@ class StreamEndTest {
                 assertThat(older.isCut()).isTrue();
                 newer.sendChunk(frames.of(frames.message(3)));
                 assertThat(member.processed).isEmpty();
-                member.room.release();
+                member.backpressure.release();
                 newer.readAcksUpTo(1);
             }
         }
@@ -160,7 +160,7 @@ class StreamEndTest {
             while (System.nanoTime() < end) {
                 assertThat(peer.readAck()).isZero();
             }
-            member.room.release();
+            member.backpressure.release();
             peer.readAcksUpTo(1);
             peer.sendChunk(frames.of(frames.message(2)));
             peer.readAcksUpTo(2);
@@ -243,7 +243,7 @@ class StreamEndTest {
             assertThat(messages.isCut()).isTrue();
             assertThat(msgApps.isCut()).isTrue();
         }
-        Answer response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
+        Response response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
         assertThat(response.body()).isEqualTo(Protocol.SENDER_NOT_FOUND + "\n");
     }
 
@@ -258,7 +258,7 @@ class StreamEndTest {
             member.removePeer(ReceivingMember.PEER);
 
             assertThat(peer.isCut()).isTrue();
-            member.room.release();
+            member.backpressure.release();
             await().until(() -> !member.processed.isEmpty());
         }
         assertThat(member.processed).containsExactly(frames.message(1));
@@ -269,7 +269,7 @@ class StreamEndTest {
         member.peers.get(ReceivingMember.PEER).close();
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).bytes());
-            assertThat(peer.readHead().status()).isEqualTo(404);
+            assertThat(peer.readHeaders().status()).isEqualTo(404);
         }
     }
 }

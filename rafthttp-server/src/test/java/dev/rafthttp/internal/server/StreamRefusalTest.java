@@ -6,8 +6,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Answer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.Map;
@@ -186,7 +186,7 @@ class StreamRefusalTest {
             throws Exception {
         given.accept(member);
 
-        Answer response = ScriptedPeer.exchange(member, request, NO_BODY);
+        Response response = ScriptedPeer.exchange(member, request, NO_BODY);
 
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.body()).isEqualTo(body + "\n");
@@ -224,14 +224,14 @@ class StreamRefusalTest {
                 ScriptedPeer peer = new ScriptedPeer(amongEtcd.url())) {
             peer.send(Request.pull(Protocol.PULL_MSGAPP_PATH + "/" + id).bytes());
 
-            assertThat(peer.readHead().status()).isEqualTo(200);
+            assertThat(peer.readHeaders().status()).isEqualTo(200);
         }
     }
 
     @Test
     void shouldRefuseAPushedStreamWhenThePeerIsOfEtcdsDialect() throws Exception {
         try (ReceivingMember amongEtcd = etcdMember()) {
-            Answer response = ScriptedPeer.exchange(amongEtcd, push(), NO_BODY);
+            Response response = ScriptedPeer.exchange(amongEtcd, push(), NO_BODY);
 
             assertThat(response.status()).isEqualTo(412);
             assertThat(response.body()).isEqualTo("dialect mismatch\n");
@@ -258,8 +258,8 @@ class StreamRefusalTest {
                     .with(Protocol.SERVER_VERSION, "3.0.0-rc.1")
                     .bytes());
 
-            assertThat(peer.readHead().status()).isEqualTo(100);
-            assertThat(peer.readHead().status()).isEqualTo(200);
+            assertThat(peer.readHeaders().status()).isEqualTo(100);
+            assertThat(peer.readHeaders().status()).isEqualTo(200);
         }
     }
 }

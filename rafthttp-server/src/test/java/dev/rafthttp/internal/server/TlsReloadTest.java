@@ -48,7 +48,7 @@ class TlsReloadTest {
 
     private PeerTls files;
     private PeerTls peer;
-    private PeerTls stranger;
+    private PeerTls untrusted;
     private TransportRuntime runtime;
     private RaftHttpServer server;
 
@@ -56,7 +56,7 @@ class TlsReloadTest {
     void start() throws Exception {
         files = ca.mutual(folder, "member", "127.0.0.1");
         peer = ca.mutual(folder, "peer", "127.0.0.1");
-        stranger = other.mutual(folder, "unauthenticated client", "127.0.0.1");
+        untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
         TransportConfig config = repeats.build(
                 TransportConfig.builder(new MemberId(1), new ClusterId(0xcafe)).tls(files));
         runtime = new TransportRuntime(
@@ -97,7 +97,7 @@ class TlsReloadTest {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             String status = in.readLine();
             for (String line = in.readLine(); line != null && !line.startsWith("{"); line = in.readLine()) {
-                // The head, and the empty line after it.
+                // The headers, and the empty line after them.
             }
             return String.valueOf(status);
         }
@@ -155,13 +155,13 @@ class TlsReloadTest {
             assertThat(old.probe()).isEqualTo("HTTP/1.1 200 OK");
         }
 
-        copy(stranger, files);
+        copy(untrusted, files);
         pass();
 
         try (Connection refused = new Connection(trustsBoth)) {
             assertThatThrownBy(refused::probe).isInstanceOf(IOException.class);
         }
-        try (Connection taken = new Connection(stranger)) {
+        try (Connection taken = new Connection(untrusted)) {
             assertThat(taken.probe()).isEqualTo("HTTP/1.1 200 OK");
         }
         await().untilAsserted(() -> assertThat(handshakes.warnings())

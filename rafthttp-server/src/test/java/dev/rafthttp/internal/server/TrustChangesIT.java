@@ -117,7 +117,7 @@ class TrustChangesIT {
                 ? Request.stream(StreamType.MESSAGE).without("Expect")
                 : Request.pull(StreamType.MESSAGE);
         try (ScriptedPeer before = send(old, stream.with(Protocol.INSTANCE, "old"))) {
-            assertThat(before.readHead().status()).isEqualTo(200);
+            assertThat(before.readHeaders().status()).isEqualTo(200);
 
             make(Change.MOVED);
 
@@ -125,8 +125,8 @@ class TrustChangesIT {
             try (ScriptedPeer again = send(old, stream);
                     ScriptedPeer moved =
                             send(ca.mutual(folder, "new", "127.0.0.1"), stream.with(Protocol.INSTANCE, "new"))) {
-                assertThat(again.readHead().status()).isEqualTo(412);
-                assertThat(moved.readHead().status()).isEqualTo(200);
+                assertThat(again.readHeaders().status()).isEqualTo(412);
+                assertThat(moved.readHeaders().status()).isEqualTo(200);
             }
         }
     }
@@ -141,7 +141,7 @@ class TrustChangesIT {
     void shouldRefuseAPostAtItsEndWhenItsSenderHasChanged(Change change, int status) throws Exception {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
-            assertThat(peer.readHead().status()).isEqualTo(100);
+            assertThat(peer.readHeaders().status()).isEqualTo(100);
 
             make(change);
             peer.send(VOTE);
@@ -191,7 +191,7 @@ class TrustChangesIT {
     }
 
     /** @param sessionCreated the same for a session and those that resume it; 0 if the handshake failed */
-    private record Outcome(long sessionCreated, boolean isAnswered) {}
+    private record Outcome(long sessionCreated, boolean hasResponse) {}
 
     private Outcome probe(SSLContext as, String protocol) throws IOException {
         SSLSocket socket = (SSLSocket) as.getSocketFactory().createSocket();
@@ -212,7 +212,7 @@ class TrustChangesIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-    void shouldAnswerNoRequestWhenASessionIsResumedAfterItsCertificateHasExpired(String protocol) throws Exception {
+    void shouldNotRespondWhenASessionIsResumedAfterItsCertificateHasExpired(String protocol) throws Exception {
         start(Dialect.PUSH);
         Instant until;
         SSLContext client;
@@ -223,8 +223,8 @@ class TrustChangesIT {
             until = Instant.now().plusSeconds(seconds++).truncatedTo(ChronoUnit.SECONDS);
             client = validBetween(Instant.EPOCH, until);
             first = probe(client, protocol);
-        } while (!first.isAnswered() && Instant.now().isAfter(until));
-        assertThat(first.isAnswered()).isTrue();
+        } while (!first.hasResponse() && Instant.now().isAfter(until));
+        assertThat(first.hasResponse()).isTrue();
         await().until(Instant::now, until.plusMillis(1)::isBefore);
 
         assertThat(probe(client, protocol)).isEqualTo(new Outcome(first.sessionCreated(), false));
@@ -241,7 +241,7 @@ class TrustChangesIT {
             throws Exception {
         start(Dialect.PUSH);
 
-        assertThat(probe(validBetween(from, until), "TLSv1.3").isAnswered()).isFalse();
+        assertThat(probe(validBetween(from, until), "TLSv1.3").hasResponse()).isFalse();
 
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .singleElement()

@@ -106,7 +106,7 @@ class UnreadResponsesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("requests")
-    void shouldBlockNoThreadWhenHeadersAreAnswered(String what, Request request, Dialect dialect) throws Exception {
+    void shouldBlockNoThreadWhenItRespondsToHeaders(String what, Request request, Dialect dialect) throws Exception {
         start(dialect);
 
         client.send(request.with(UNREAD, "1").bytes());
@@ -134,13 +134,13 @@ class UnreadResponsesTest {
     @Test
     void shouldNotBlockRaftsThreadWhenRaftFailsLater() throws Exception {
         start(Dialect.PUSH);
-        member.room.holdWhen(message -> true);
+        member.backpressure.holdWhen(message -> true);
         client.send(Request.post(VOTE.length).with(UNREAD, "1").bytes());
         client.send(VOTE);
-        await().until(() -> member.room.held() == 1);
+        await().until(() -> member.backpressure.held() == 1);
 
         CompletableFuture<Void> failed =
-                CompletableFuture.runAsync(() -> member.room.fail(new IOException("no leader")));
+                CompletableFuture.runAsync(() -> member.backpressure.fail(new IOException("no leader")));
 
         await().until(failed::isDone);
         assertThatNothingIsBlocked();

@@ -90,7 +90,7 @@ class UploadServletTest {
                 .with("Content-Length", Integer.toString(body.length))
                 .with("Expect", "100-continue")
                 .bytes());
-        assertThat(peer.readHead().status()).isEqualTo(100);
+        assertThat(peer.readHeaders().status()).isEqualTo(100);
         assertThat(budget.bytes()).isZero();
 
         peer.send(Arrays.copyOf(body, body.length - 1));

@@ -71,7 +71,7 @@ final class Http {
      */
     static HttpResponse<String> ok(HttpResponse<String> response) throws IOException {
         if (response.statusCode() / 100 != 2) {
-            throw new IOException(response.uri() + " answered " + response.statusCode() + ": "
+            throw new IOException(response.uri() + " responded with " + response.statusCode() + ": "
                     + response.body().strip());
         }
         return response;

@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param faults the number of faults
  * @param acknowledged the number of writes that were acknowledged meanwhile
- * @param refused the number of writes that were refused, or not answered in time; clients must expect these
+ * @param refused the number of writes that were refused, or got no response in time; clients must expect these
  * @param lost the number of acknowledged writes that are missing at the end; must be 0
  * @param equal whether all replicas were equal after each fault
  * @param healthyAfter the time from the end of a fault until each member accepted writes and had those of the others;

@@ -4,7 +4,7 @@ package dev.rafthttp.conformance;
 enum Outcome {
     PASSED,
     FAILED,
-    /** The implementation ended, or no longer answered. */
+    /** The implementation ended, or no longer responded. */
     ENDED,
     SKIPPED;
 

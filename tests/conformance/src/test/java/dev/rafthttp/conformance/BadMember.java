@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** An implementation that answers each probe, takes every request for granted, and ends when it is asked for its members. */
+/** An implementation that responds to each probe, takes every request for granted, and ends when it is asked for its members. */
 final class BadMember {
     private BadMember() {}
 

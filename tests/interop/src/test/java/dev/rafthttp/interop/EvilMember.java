@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Listens in the place of a member, and answers whoever asks for its msgapp stream with bytes that no member sends. Each
+ * Listens in the place of a member, and responds to whoever asks for its msgapp stream with bytes that no member sends. Each
  * connection has a thread.
  */
 final class EvilMember implements AutoCloseable {
@@ -50,7 +50,7 @@ final class EvilMember implements AutoCloseable {
         thread.start();
     }
 
-    /** How many streams it has answered. */
+    /** How many stream requests it has responded to. */
     int served() {
         return served.get();
     }

@@ -15,7 +15,7 @@ final class Explanations {
             Pattern.compile("^(lost|closed|stopped|established) TCP streaming connection"
                     + "|^peer became inactive|^prober detected unhealthy status"
                     + "|^failed to reach the peer URL|^failed to get version"
-                    // Of one that starts on a busy machine: it answers no connection, and dials are given up.
+                    // Of one that starts on a busy machine: it accepts no connection, and dials are given up.
                     + "|^dropped internal Raft message since sending buffer is full|^rejected connection"
                     // Of one that comes back: what it proposes at once may be in the very snapshot that it is sent.
                     + "|^failed to publish local member to cluster through raft"

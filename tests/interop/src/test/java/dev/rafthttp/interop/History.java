@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Clients that put and get a few keys through all members, and note what they see. {@link Porcupine} checks whether one
- * store could have answered so.
+ * store could have responded so.
  */
 final class History implements AutoCloseable {
     private static final int CLIENTS = 8;

@@ -261,7 +261,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 });
     }
 
-    /** The leader asks every member for its version every 5 s, and raises the cluster's when all have answered. */
+    /** The leader asks every member for its version every 5 s, and raises the cluster's when all have responded. */
     void awaitClusterVersion(String version) {
         HttpClient http = HttpClient.newHttpClient();
         for (EtcdMember member : members.values()) {

@@ -22,7 +22,7 @@ abstract class LargeInterop extends ClusterScenarios {
 
     private static final Pattern ENDED_FOR_RENEWAL = Pattern.compile("so that it dials again");
     private static final Pattern LATE_DIAL =
-            Pattern.compile("did not (answer|accept) within|not opened again|(?i:timeout)");
+            Pattern.compile("did not (respond|accept) within|not opened again|(?i:timeout)");
 
     LargeInterop(Topology.Form form) {
         super(form);

@@ -42,7 +42,7 @@ final class MatrixCell {
     /** How often members compare their data. */
     private static final Duration CORRUPTION_CHECKS = Duration.ofSeconds(15);
 
-    /** With fewer operations that were answered, the verdict on a history would mean little. */
+    /** With fewer completed operations, the verdict on a history would mean little. */
     private static final int ENOUGH_OPERATIONS = 500;
 
     private final MatrixPlan plan;
@@ -58,7 +58,7 @@ final class MatrixCell {
      *
      * @param steps what its cluster went through
      * @param puts that were acknowledged, and kept
-     * @param operations that were answered, and checked
+     * @param operations that were completed, and checked
      * @param failure why it failed; empty if it did not
      */
     record Result(String date, List<String> steps, int puts, int operations, String failure) {}
@@ -110,7 +110,7 @@ final class MatrixCell {
             compareData();
             operations = Porcupine.assertLinearizable(history.write(folder.resolve("history")));
         }
-        assertThat(operations).as("operations that were answered").isGreaterThan(ENOUGH_OPERATIONS);
+        assertThat(operations).as("completed operations").isGreaterThan(ENOUGH_OPERATIONS);
         step("what clients saw is linearizable");
         cluster.awaitHealthy();
         cluster.assertSameHash();
@@ -237,7 +237,7 @@ final class MatrixCell {
         for (EtcdMember member : cluster.members()) {
             assertThat(read(member, true)).isPositive();
         }
-        step("the history is compacted, all members are defragmented, and each answers a serializable read");
+        step("the history is compacted, all members are defragmented, and each serves a serializable read");
     }
 
     /** By etcd itself: the leader asks all others for their hashes at their peer URLs, and raises an alarm if one differs. */

@@ -12,15 +12,15 @@ import java.time.Duration;
 final class Porcupine {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
-    private static final String LINEARIZABLE = "\\d+ answered, \\d+ not: Ok";
+    private static final String LINEARIZABLE = "\\d+ completed, \\d+ not: Ok";
 
     private Porcupine() {}
 
     /**
-     * Holds a history to one store that answers each operation between its begin and its end. The same history with a
+     * Holds a history to one store that executes each operation between its begin and its end. The same history with a
      * stale read put in must fail.
      *
-     * @return how many operations were answered
+     * @return how many operations were completed
      */
     static int assertLinearizable(Path history) {
         Path source = Checkout.resolve("tests/interop/linearizable");

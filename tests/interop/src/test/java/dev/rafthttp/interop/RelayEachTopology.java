@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * A host for each member and a relay beside it. On every host the frontends are the same loopback URLs, where the relay
- * stands for the members of the other hosts.
+ * proxies the members of the other hosts.
  */
 final class RelayEachTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";

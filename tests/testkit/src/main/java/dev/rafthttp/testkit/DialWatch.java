@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 
-/** An address that never answers, and knows whether anybody has connected. */
+/** An address that never responds, and knows whether anybody has connected. */
 public final class DialWatch implements AutoCloseable {
     private final ServerSocket socket;
 

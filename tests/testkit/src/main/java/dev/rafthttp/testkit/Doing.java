@@ -9,9 +9,9 @@ public final class Doing {
 
     /** What a call returns. */
     @FunctionalInterface
-    public interface Answer {
+    public interface Behavior {
         /**
-         * Answers a call.
+         * Handles a call.
          *
          * @param method its name
          * @param given its arguments; empty if there are none
@@ -19,13 +19,13 @@ public final class Doing {
         Object to(String method, Object[] given) throws Throwable;
     }
 
-    /** An implementation whose methods answer as told. Those with a body in the interface keep it. */
-    public static <T> T as(Class<T> type, Answer response) {
+    /** An implementation whose methods behave as told. Those with a body in the interface keep it. */
+    public static <T> T as(Class<T> type, Behavior behavior) {
         InvocationHandler handler = (proxy, method, given) -> {
             if (method.isDefault()) {
                 return InvocationHandler.invokeDefault(proxy, method, given);
             }
-            return response.to(method.getName(), given == null ? new Object[0] : given);
+            return behavior.to(method.getName(), given == null ? new Object[0] : given);
         };
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }

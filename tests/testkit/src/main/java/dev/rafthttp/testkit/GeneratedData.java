@@ -4,7 +4,7 @@ import java.io.InputStream;
 import java.util.Random;
 import java.util.zip.CRC32C;
 
-/** A database of any size that is made up as it is read, with no two pages alike; and the checksum of what was read. */
+/** Snapshot data of any size that is made up as it is read, with no two pages alike; and the checksum of what was read. */
 public final class GeneratedData extends InputStream {
     private static final int PAGE_BYTES = 1 << 20;
 

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
  * address or 0.0.0.0.
  */
 public final class Places {
-    /** How long to wait for a name server that does not answer. */
+    /** How long to wait for a name server that does not respond. */
     private static final long LOOKUP_SECONDS = 2;
 
     private Places() {}

@@ -51,7 +51,7 @@ public final class ClusterDashboard implements AutoCloseable {
     private final Map<MemberId, RaftTransport> transports = new ConcurrentSkipListMap<>();
     private final ApiServer server;
 
-    /** What {@code GET /v1/status} answers. */
+    /** What {@code GET /v1/status} returns. */
     private record Document(
             ClusterId cluster, String form, String run, RaftStatus raft, List<OneTransport> transports) {}
 

@@ -63,7 +63,7 @@ public final class FaultInjector implements AutoCloseable {
         }
     }
 
-    /** What {@code GET /v1/faults} answers. */
+    /** What {@code GET /v1/faults} returns. */
     record Document(long seed, List<RuleDocument> rules) {}
 
     /**

@@ -30,7 +30,7 @@ public final class FaultsApi {
         this.names = names;
     }
 
-    /** Answers a request. */
+    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT", "DELETE")) {
             return;

@@ -54,7 +54,7 @@ public final class ApiServer implements AutoCloseable {
      */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 
-    /** How long clients whose requests were answered may take to send the rest of a body, when the server closes. */
+    /** How long clients that already have their responses may take to send the rest of a body, when the server closes. */
     private static final Duration LAST_BYTES = Duration.ofSeconds(1);
 
     private final URI listen;
@@ -200,7 +200,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Takes the address, and answers nothing yet.
+     * Takes the address, and handles no request yet.
      *
      * @throws CannotListenException if the address cannot be taken
      */
@@ -214,7 +214,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Begins to answer; listens, if it did not.
+     * Begins to handle requests; listens, if it did not.
      *
      * @throws CannotListenException if the address cannot be taken
      */

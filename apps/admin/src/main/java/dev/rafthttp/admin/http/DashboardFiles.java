@@ -15,8 +15,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Answers {@code GET /} with the dashboard that shows the cluster, and serves the dashboard's files below {@code /dashboard/}. All other
- * requests go to the API. Any thread.
+ * Responds to {@code GET /} with the dashboard that shows the cluster, and serves the dashboard's files below {@code
+ * /dashboard/}. All other requests go to the API. Any thread.
  *
  * <p>The files are the same for everybody and hold nothing of this cluster, so they need no token. The dashboard itself asks
  * the user for the token, and sends it with its requests to the API.
@@ -113,7 +113,7 @@ final class DashboardFiles extends Handler.Wrapper {
         return true;
     }
 
-    /** Reads a file before it answers. */
+    /** Reads a file before it responds. */
     @Override
     public InvocationType getInvocationType() {
         return InvocationType.BLOCKING;

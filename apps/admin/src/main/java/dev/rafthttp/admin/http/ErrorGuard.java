@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 public final class ErrorGuard extends Handler.Wrapper {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorGuard.class);
 
-    /** Set for a request whose handler has answered an error itself. */
-    private static final String ANSWERED = ErrorGuard.class.getName();
+    /** Set for a request whose handler has responded to an error itself. */
+    private static final String HANDLED = ErrorGuard.class.getName();
 
     private final Runnable counter;
     private final LogLimiter log = new LogLimiter(System::nanoTime);
@@ -44,10 +44,10 @@ public final class ErrorGuard extends Handler.Wrapper {
         }
     }
 
-    /** Lets the guard count a failure that a handler answers and logs itself, if an {@link Error} is its cause. */
-    public static void answered(Request request, Throwable failure) {
+    /** Lets the guard count a failure that a handler responds to and logs itself, if an {@link Error} is its cause. */
+    public static void handled(Request request, Throwable failure) {
         if (Failures.isByError(failure)) {
-            request.setAttribute(ANSWERED, true);
+            request.setAttribute(HANDLED, true);
         }
     }
 
@@ -93,7 +93,7 @@ public final class ErrorGuard extends Handler.Wrapper {
             try {
                 if (ended.compareAndSet(false, true)) {
                     counter.run();
-                    if (!isAnswered(cause)) {
+                    if (!isHandled(cause)) {
                         request.getConnectionMetaData()
                                 .getConnection()
                                 .getEndPoint()
@@ -112,13 +112,13 @@ public final class ErrorGuard extends Handler.Wrapper {
             if (!ended.compareAndSet(false, true)) {
                 return false;
             }
-            if (request.getAttribute(ANSWERED) != null) {
+            if (request.getAttribute(HANDLED) != null) {
                 counter.run();
             }
             return true;
         }
 
-        private boolean isAnswered(Throwable cause) {
+        private boolean isHandled(Throwable cause) {
             if (response.isCommitted()) {
                 return false;
             }
@@ -134,7 +134,7 @@ public final class ErrorGuard extends Handler.Wrapper {
                                 : HttpStatus.INTERNAL_SERVER_ERROR_500);
                 return true;
             } catch (RuntimeException | Error e) {
-                LOG.debug("{} could not be answered", request, e);
+                LOG.debug("could not respond to {}", request, e);
                 return false;
             }
         }

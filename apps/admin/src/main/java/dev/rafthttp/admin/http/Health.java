@@ -30,7 +30,7 @@ public final class Health implements AutoCloseable {
     private final SystemScheduler timer = new SystemScheduler("health");
 
     /** How many tasks each thread has been given since it last ran one. */
-    private final Map<String, Integer> unanswered = new ConcurrentHashMap<>();
+    private final Map<String, Integer> pending = new ConcurrentHashMap<>();
 
     /** @param threads by a description; asked at each tick, and must not block */
     public Health(Supplier<Map<String, Executor>> threads) {
@@ -44,22 +44,22 @@ public final class Health implements AutoCloseable {
 
     void tick() {
         Map<String, Executor> now = threads.get();
-        unanswered.keySet().retainAll(now.keySet());
+        pending.keySet().retainAll(now.keySet());
         now.forEach((name, thread) -> {
-            unanswered.merge(name, 1, Integer::sum);
-            thread.execute(() -> unanswered.remove(name));
+            pending.merge(name, 1, Integer::sum);
+            thread.execute(() -> pending.remove(name));
         });
     }
 
     List<String> stuck() {
-        return unanswered.entrySet().stream()
+        return pending.entrySet().stream()
                 .filter(each -> each.getValue() > STUCK_TICKS)
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();
     }
 
-    /** Answers a request. */
+    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         List<String> stuck = stuck();
         if (stuck.isEmpty()) {

@@ -15,7 +15,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
-/** Answers requests with JSON. */
+/** Responds to requests with JSON. */
 public final class Json {
     private Json() {}
 
@@ -24,7 +24,7 @@ public final class Json {
     private record Versions(String etcdserver, String etcdcluster, String rafthttp) {}
 
     /**
-     * Answers {@code GET} and {@code HEAD}, and refuses other methods.
+     * Handles {@code GET} and {@code HEAD}, and refuses other methods.
      *
      * @param document a record that {@link Documents} can write
      */
@@ -53,7 +53,7 @@ public final class Json {
         return new Versions(announced.toString(), lowest.toString(), Version.text());
     }
 
-    /** Answers with a document. */
+    /** Responds with a document. */
     public static void respond(Response response, Callback callback, int status, Object document) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
@@ -67,7 +67,7 @@ public final class Json {
         return error;
     }
 
-    /** Answers with an error. The request must have no body, or its body must have been read. */
+    /** Responds with an error. The request must have no body, or its body must have been read. */
     public static void error(Response response, Callback callback, int status, @Nullable String message) {
         respond(response, callback, status, errorOf(message));
     }
@@ -85,7 +85,7 @@ public final class Json {
                 : HttpStatus.INTERNAL_SERVER_ERROR_500;
     }
 
-    /** Whether a request has one of these methods. If not, answers it with 405. */
+    /** Whether a request has one of these methods. If not, responds to it with 405. */
     public static boolean isAllowed(Request request, Response response, Callback callback, String... methods) {
         List<String> allowed = List.of(methods);
         if (allowed.contains(request.getMethod())) {
@@ -105,7 +105,7 @@ public final class Json {
     /**
      * Begins a response that lasts as long as its connection.
      *
-     * @return false if the request is a HEAD, which has been answered
+     * @return false if the request is a HEAD, whose response has been sent
      */
     public static boolean begins(Request request, Response response, Callback callback, String type) {
         response.setStatus(HttpStatus.OK_200);

@@ -35,7 +35,7 @@ public final class JsonBody implements RequestBody.Sink {
     }
 
     /**
-     * Reads the object and gives it to a taker, which answers the request. Refuses the request if the body is not a
+     * Reads the object and gives it to a taker, which responds to the request. Refuses the request if the body is not a
      * JSON object, if it is above 64 KiB, or if the taker throws an exception that {@link Json#statusOf} knows.
      *
      * @param expected describes the expected object, for errors

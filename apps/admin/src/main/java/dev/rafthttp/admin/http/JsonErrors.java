@@ -7,7 +7,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 
-/** Answers the requests that no handler answers, with the API's JSON errors. */
+/** Responds to the requests that no handler takes, with the API's JSON errors. */
 public final class JsonErrors implements Request.Handler {
     /** An attribute of a request for a file: the length of the file, in bytes. */
     public static final String LENGTH = JsonErrors.class.getName() + ".length";

@@ -50,7 +50,7 @@ public abstract class MemberResource {
     protected abstract void remove(MemberId id);
 
     /**
-     * Answers a request. A PUT is answered when its body has arrived.
+     * Handles a request. A PUT gets a response when its body has arrived.
      *
      * @param hex the part of the path after the list
      */

@@ -12,13 +12,13 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Answers requests before the end of their bodies, and then reads the rest of the bodies. {@link LingeringClose} explains
+ * Responds to requests before the end of their bodies, and then reads the rest of the bodies. {@link LingeringClose} explains
  * why.
  */
 public final class RefusedBody {
     private RefusedBody() {}
 
-    /** Answers with an error, logs it, and reads the rest of the body. */
+    /** Responds with an error, logs it, and reads the rest of the body. */
     public static void refuse(Request request, Response response, Callback callback, int status, JsonObject error) {
         log(request, status, error);
         respond(request, response, callback, status, error);
@@ -30,7 +30,7 @@ public final class RefusedBody {
     }
 
     /**
-     * Ends a request of which the rest of the body cannot be read. Answers it if the body breaks the rules of HTTP. If
+     * Ends a request of which the rest of the body cannot be read. Responds to it if the body breaks the rules of HTTP. If
      * the connection is lost, there is no response.
      *
      * @param offset how many bytes of the body have been read
@@ -58,7 +58,7 @@ public final class RefusedBody {
         RefusalLog.refused(request, status, error.get("error").getAsString());
     }
 
-    /** Answers, and reads the rest of the body. */
+    /** Responds, and reads the rest of the body. */
     public static void respond(Request request, Response response, Callback callback, int status, JsonObject json) {
         Json.respond(response, lingering(request, response, callback), status, json);
     }

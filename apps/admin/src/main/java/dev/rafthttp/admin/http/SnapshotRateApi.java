@@ -33,7 +33,7 @@ public final class SnapshotRateApi {
         this.setter = setter;
     }
 
-    /** Answers a request. */
+    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;

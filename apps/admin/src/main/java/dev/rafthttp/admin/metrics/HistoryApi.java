@@ -18,7 +18,7 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
 
 /**
- * Answers {@code GET /v1/history} with the samples of a {@link History}, and with only the newest if the request tells
+ * Responds to {@code GET /v1/history} with the samples of a {@link History}, and with only the newest if the request tells
  * which ones the client has. All other requests go to the rest of the API. Any thread.
  */
 public final class HistoryApi extends Handler.Wrapper {

@@ -21,7 +21,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Answers {@code GET /metrics} in Prometheus' text format. Any thread. */
+/** Serves {@code GET /metrics} in Prometheus' text format. Any thread. */
 public final class MetricsApi {
     public static final String PATH = "/metrics";
 
@@ -74,7 +74,7 @@ public final class MetricsApi {
         return new History(() -> registry.scrape(name -> names.contains(name) || RaftMetrics.SHOWN.contains(name)));
     }
 
-    /** Answers a request. */
+    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) throws IOException {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;

@@ -34,7 +34,7 @@ final class ObservedElection {
     private String outcome = "open";
 
     private enum Vote {
-        UNANSWERED,
+        NO_RESPONSE,
         GRANTED,
         REJECTED
     }
@@ -75,7 +75,7 @@ final class ObservedElection {
             rounds.add(round);
         }
         if (round.votes().size() < ObservedGroup.MAX_MEMBERS) {
-            round.votes().putIfAbsent(voter, Vote.UNANSWERED);
+            round.votes().putIfAbsent(voter, Vote.NO_RESPONSE);
         }
     }
 
@@ -124,7 +124,7 @@ final class ObservedElection {
                                 round.preVote(),
                                 round.voters(Vote.GRANTED),
                                 round.voters(Vote.REJECTED),
-                                round.voters(Vote.UNANSWERED)))
+                                round.voters(Vote.NO_RESPONSE)))
                         .toList(),
                 before);
     }

@@ -21,7 +21,7 @@ final class Progress {
     private long match = NONE;
     private long heartbeatCommit;
     private long addressedAt = NONE;
-    private long unansweredSince = NONE;
+    private long awaitingResponseSince = NONE;
 
     // When the commit index reached some of the indexes above the match index, the oldest first.
     private long[] markIndexes = NO_MARKS;
@@ -48,8 +48,8 @@ final class Progress {
     /** The leader has sent it a message. */
     void addressed(long now) {
         addressedAt = now;
-        if (unansweredSince == NONE) {
-            unansweredSince = now;
+        if (awaitingResponseSince == NONE) {
+            awaitingResponseSince = now;
         }
     }
 
@@ -58,7 +58,7 @@ final class Progress {
     }
 
     void responded() {
-        unansweredSince = NONE;
+        awaitingResponseSince = NONE;
     }
 
     /**
@@ -81,7 +81,7 @@ final class Progress {
         match = Math.min(match, commit);
         heartbeatCommit = 0;
         addressedAt = NONE;
-        unansweredSince = NONE;
+        awaitingResponseSince = NONE;
     }
 
     /** The group's commit index has had this value since that time. */
@@ -118,7 +118,8 @@ final class Progress {
     }
 
     RaftStatus.Follower status(long commit, boolean isReachable, long now) {
-        boolean responding = isReachable && (unansweredSince == NONE || now - unansweredSince < RESPONSE_TIMEOUT);
+        boolean responding =
+                isReachable && (awaitingResponseSince == NONE || now - awaitingResponseSince < RESPONSE_TIMEOUT);
         if (match == NONE) {
             return new RaftStatus.Follower(member, responding, Optional.empty(), Optional.empty(), Optional.empty());
         }

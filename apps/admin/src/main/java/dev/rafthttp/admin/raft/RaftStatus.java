@@ -108,7 +108,7 @@ public record RaftStatus(
             boolean preVote,
             List<MemberId> granted,
             List<MemberId> rejected,
-            List<MemberId> unanswered) {}
+            List<MemberId> noResponse) {}
 
     /**
      * A link has changed.

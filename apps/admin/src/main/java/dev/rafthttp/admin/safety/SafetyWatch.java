@@ -113,7 +113,7 @@ public final class SafetyWatch {
         return all;
     }
 
-    /** Answers a request. */
+    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "DELETE")) {
             return;

@@ -83,7 +83,7 @@ public final class Tap {
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Answers a request. */
+    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;

@@ -26,7 +26,7 @@ async function ask(path, headers, signal) {
     throw new NoToken("This is not the token.");
   }
   if (!response.ok) {
-    throw new Error(`${path} is answered ${response.status}`);
+    throw new Error(`${path} returned ${response.status}`);
   }
   return response;
 }

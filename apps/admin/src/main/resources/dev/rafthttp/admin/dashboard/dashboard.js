@@ -92,7 +92,7 @@ function laneColumns(link) {
     { title: "Lane", show: text(([name]) => name) },
     { title: "State", show: stated(laneState) },
     number("Sent", (lane) => count(lane.sent)),
-    // etcd's streams confirm nothing. Its posts are answered, but a relay does not count that.
+    // etcd's streams confirm nothing. Its posts get responses, but a relay does not count that.
     number("Confirmed", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
     number("Waiting", (lane) => count(lane.queuedMessages)),
     number("Round trip", roundTrip),

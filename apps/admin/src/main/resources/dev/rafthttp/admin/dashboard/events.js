@@ -20,7 +20,7 @@ const SUBJECTS = {
   "lane-detached": (e) => ["lane", ...[e.from, e.to].sort()],
   "message-dropped": (e) => ["drop", e.from, e.to, e.type, e.reason],
   "request-refused": (e) => ["refusal", e.frontend, e.from, e.request, e.status],
-  "member-contested": (e) => ["contest", e.from],
+  "duplicate-member": (e) => ["duplicate", e.from],
 };
 
 /** The newest first. */

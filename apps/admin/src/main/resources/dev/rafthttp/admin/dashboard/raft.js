@@ -82,11 +82,11 @@ function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
   return `${name(initiator)} started it${silence}.`;
 }
 
-function votes({ candidate, term, preVote, granted, rejected, unanswered }, name) {
-  const answers = [[granted, "yes"], [rejected, "no"], [unanswered, "no response"]]
+function votes({ candidate, term, preVote, granted, rejected, noResponse }, name) {
+  const parts = [[granted, "yes"], [rejected, "no"], [noResponse, "no response"]]
     .filter(([voters]) => voters.length > 0)
     .map(([voters, word]) => `${word} from ${list(voters.map(name))}`);
-  return `${preVote ? "Pre-vote" : "Vote"} for ${name(candidate)} in term ${count(term)}: ${answers.join("; ")}.`;
+  return `${preVote ? "Pre-vote" : "Vote"} for ${name(candidate)} in term ${count(term)}: ${parts.join("; ")}.`;
 }
 
 /** One phrase for each kind of change, with the time of its last. */

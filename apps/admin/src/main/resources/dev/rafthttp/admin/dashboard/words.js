@@ -140,7 +140,7 @@ const SENTENCES = {
   "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}${e.total > 1 ? `, ${count(e.total)} times` : ""}: ${e.reason}`],
   "faults-script-ended": (e) => ["", `The last of ${count(e.steps)} steps of the script for faults has begun`],
   "safety-violation": (e) => ["bad", `Raft's ${e.property} is violated: ${e.description}`],
-  "member-contested": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],
+  "duplicate-member": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],
 };
 
 /** An event as a state and a sentence. */

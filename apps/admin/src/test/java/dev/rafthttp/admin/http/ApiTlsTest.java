@@ -87,9 +87,9 @@ class ApiTlsTest {
     }
 
     @Test
-    void shouldAnswerWhenTheClientTrustsTheCaAndHasTheToken() throws Exception {
+    void shouldRespondWhenTheClientTrustsTheCaAndHasTheToken() throws Exception {
         assertThat(ask(SECRET, ca, Map.of())).isEqualTo("hello");
-        assertThatThrownBy(() -> ask(Optional.empty(), ca, Map.of())).hasMessageContaining("it answered 401");
+        assertThatThrownBy(() -> ask(Optional.empty(), ca, Map.of())).hasMessageContaining("it responded with 401");
     }
 
     @Test
@@ -104,7 +104,7 @@ class ApiTlsTest {
         assertThat(ask(SECRET, ca, Map.of("Origin", "https://" + url.getAuthority())))
                 .isEqualTo("hello");
         assertThatThrownBy(() -> ask(SECRET, ca, Map.of("Origin", "http://" + url.getAuthority())))
-                .hasMessageContaining("it answered 403");
+                .hasMessageContaining("it responded with 403");
     }
 
     @Test
@@ -118,7 +118,7 @@ class ApiTlsTest {
     }
 
     @Test
-    void shouldAnswerARunningClientWhenTokenAndCaAreRenewed() throws Exception {
+    void shouldRespondToARunningClientWhenTokenAndCaAreRenewed() throws Exception {
         TokenFile token = TokenFile.read(folder.resolve("token"));
         TestCa next = new TestCa("next");
         try (SidecarHttp http = new SidecarHttp(url, Optional.of(token), Optional.of(trusted(ca)))) {
@@ -135,7 +135,7 @@ class ApiTlsTest {
                     .ignoreExceptions()
                     .untilAsserted(() -> assertThat(ask(http, close)).isEqualTo("hello"));
         }
-        assertThatThrownBy(() -> ask(SECRET, next, Map.of())).hasMessageContaining("it answered 401");
+        assertThatThrownBy(() -> ask(SECRET, next, Map.of())).hasMessageContaining("it responded with 401");
     }
 
     @Test

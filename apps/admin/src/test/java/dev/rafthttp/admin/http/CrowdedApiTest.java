@@ -33,7 +33,7 @@ class CrowdedApiTest {
     private final List<Socket> crowd = new ArrayList<>();
     private ApiServer server;
 
-    /** Answers {@code /last} with headers, and never ends that response. */
+    /** Responds to {@code /last} with headers, and never ends that response. */
     private static final class Lasting extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
@@ -79,7 +79,7 @@ class CrowdedApiTest {
     }
 
     @Test
-    void shouldAnswerWhenOthersHoldConnectionsWithoutARequest() throws Exception {
+    void shouldRespondWhenOthersHoldConnectionsWithoutARequest() throws Exception {
         open(20 * CONNECTIONS, "GET / HT");
 
         assertThat(get("/").statusCode()).isEqualTo(200);

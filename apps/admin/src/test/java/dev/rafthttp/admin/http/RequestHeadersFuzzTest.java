@@ -12,7 +12,10 @@ import org.eclipse.jetty.server.Request;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any headers to what chooses by them how a body is read, and how a request is answered. An input is lines of headers. */
+/**
+ * Gives any headers to what chooses by them how a body is read, and which response a request gets. An input is lines of
+ * headers.
+ */
 public class RequestHeadersFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 5_000;
     private static final String JSON = "application/json";

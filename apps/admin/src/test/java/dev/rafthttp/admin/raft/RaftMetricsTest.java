@@ -18,7 +18,7 @@ class RaftMetricsTest extends ObserverFixture {
     }
 
     @Test
-    void shouldExportWhatThePageListsWhenMessagesShowIt() throws IOException {
+    void shouldExportWhatTheDocumentListsWhenMessagesShowIt() throws IOException {
         assertThat(metrics()).doesNotContain("rafthttp_raft_term", "rafthttp_raft_tolerated_failures");
 
         commit(0, B, 1, 4, A, C);

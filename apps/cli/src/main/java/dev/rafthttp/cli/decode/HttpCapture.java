@@ -24,12 +24,12 @@ final class HttpCapture extends InputStream {
             .formatted(Protocol.PUSH_MSGAPP_PATH, Protocol.PUSH_MESSAGE_PATH, Protocol.SNAPSHOT_PATH));
 
     private static final int MAX_LINE_BYTES = 8 << 10;
-    private static final int MAX_HEAD_LINES = 256;
+    private static final int MAX_HEADER_LINES = 256;
 
     private final InputStream in;
 
     /** In lower case. Empty for a bare body. */
-    private final List<String> head = new ArrayList<>();
+    private final List<String> headers = new ArrayList<>();
 
     private boolean isChunked;
 
@@ -43,7 +43,7 @@ final class HttpCapture extends InputStream {
         int first = in.read();
         in.reset();
         if (FIRST_BYTES.indexOf(first) >= 0) {
-            readHead();
+            readHeaders();
         }
     }
 
@@ -53,10 +53,10 @@ final class HttpCapture extends InputStream {
      * @throws IOException if there is none
      */
     void skipToFrames() throws IOException {
-        if (head.isEmpty()) {
+        if (headers.isEmpty()) {
             return;
         }
-        while (!isStreamResponse() && !POST_OF_FRAMES.matcher(head.get(0)).matches()) {
+        while (!isStreamResponse() && !POST_OF_FRAMES.matcher(headers.get(0)).matches()) {
             if (!skipMessage()) {
                 throw new IOException("none of its HTTP messages is a stream or a snapshot");
             }
@@ -74,22 +74,22 @@ final class HttpCapture extends InputStream {
     }
 
     private boolean isStreamResponse() {
-        return isChunked && head.get(0).matches("http/\\S+ 200.*");
+        return isChunked && headers.get(0).matches("http/\\S+ 200.*");
     }
 
     /** Returns whether another message follows. */
     private boolean skipMessage() throws IOException {
         transferTo(OutputStream.nullOutputStream());
-        readHead();
-        return !head.isEmpty();
+        readHeaders();
+        return !headers.isEmpty();
     }
 
-    private void readHead() throws IOException {
-        head.clear();
+    private void readHeaders() throws IOException {
+        headers.clear();
         for (String line = lineAfterChunk(); !line.isEmpty(); line = line()) {
-            head.add(line.toLowerCase(Locale.ROOT));
-            if (head.size() > MAX_HEAD_LINES) {
-                throw new IOException("it has more than " + MAX_HEAD_LINES + " lines of HTTP headers");
+            headers.add(line.toLowerCase(Locale.ROOT));
+            if (headers.size() > MAX_HEADER_LINES) {
+                throw new IOException("it has more than " + MAX_HEADER_LINES + " lines of HTTP headers");
             }
         }
         isChunked = values("Transfer-Encoding").contains("chunked");
@@ -136,14 +136,14 @@ final class HttpCapture extends InputStream {
 
     private List<String> values(String header) {
         String prefix = header.toLowerCase(Locale.ROOT) + ":";
-        return head.stream()
+        return headers.stream()
                 .filter(line -> line.startsWith(prefix))
                 .flatMap(line -> tokens(line.substring(prefix.length())).stream())
                 .toList();
     }
 
     boolean isResponse() {
-        return !head.isEmpty() && head.get(0).startsWith("http/");
+        return !headers.isEmpty() && headers.get(0).startsWith("http/");
     }
 
     /** Those that a request offers, or those that a response has picked. */

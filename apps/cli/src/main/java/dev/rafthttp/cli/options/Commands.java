@@ -177,7 +177,7 @@ public final class Commands {
                         .build());
     }
 
-    /** Answers a command line that names a group, but none of its commands. */
+    /** Handles a command line that names a group, but none of its commands. */
     private static int helpWithGroup(CommandLine group, PrintStream out, PrintStream err) {
         Set<String> known = group.getSubcommands().keySet();
         if (!group.getUnmatchedArguments().isEmpty()) {

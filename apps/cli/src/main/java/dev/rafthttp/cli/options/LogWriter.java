@@ -92,7 +92,7 @@ final class LogWriter {
         return lines.element();
     }
 
-    /** Returns how many dropped lines are to be reported now: none until the queue has room for the report. */
+    /** Returns how many dropped lines are to be reported now: none until the queue has space for the report. */
     private synchronized long written() {
         bytes -= lines.remove().length;
         notifyAll();

@@ -54,7 +54,7 @@ final class ReplayTarget {
         try {
             return JsonParser.parseString(json).getAsJsonObject();
         } catch (JsonParseException | IllegalStateException e) {
-            throw new IOException("it answered " + json + ": expected a JSON object", e);
+            throw new IOException("it responded with " + json + ": expected a JSON object", e);
         }
     }
 

@@ -8,7 +8,7 @@ import java.time.Duration;
 
 /** Tries the rules whose effect shows in what the node's Raft sends. */
 final class RaftChecks {
-    static final String NO_RESPONSE = "It does not answer its leader.";
+    static final String NO_RESPONSE = "It does not respond to its leader.";
     private static final String NO_LEADER = "It was not elected, although its peers voted for it.";
     private static final String BUSY = "Connections or leaderships were lost again and again. Is the machine too busy?";
 
@@ -28,7 +28,7 @@ final class RaftChecks {
         SimulatedRaft raft = fixture.raft();
         for (int i = 0; i < TRIES; i++) {
             if (!raft.lead(fixture.patience())) {
-                return Verdict.wrong("It did not answer the heartbeats and the first append of a leader.");
+                return Verdict.wrong("It did not respond to the heartbeats and the first append of a leader.");
             }
             long strays = raft.first().strays();
             boolean areTaken = raft.append(APPENDS, 1, APPENDS, fixture.patience());
@@ -61,7 +61,8 @@ final class RaftChecks {
         }
         return raft.lead(patience)
                 ? Verdict.right("It got a proposal while there was no leader, and then followed a new leader.")
-                : Verdict.wrong("It got a proposal while there was no leader. Then it did not answer a new leader.");
+                : Verdict.wrong(
+                        "It got a proposal while there was no leader. Then it did not respond to a new leader.");
     }
 
     static Verdict unreachable(NodeFixture fixture) throws InterruptedException {

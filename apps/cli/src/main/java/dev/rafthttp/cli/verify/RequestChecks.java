@@ -43,7 +43,7 @@ final class RequestChecks {
                 ? Verdict.right("The connections of these requests broke, and it made them again: "
                         + broken.stream().map(Kind::toString).collect(Collectors.joining(", ")) + ".")
                 : Verdict.wrong(
-                        "Its connections broke. It made its requests again, but has not answered its leader since.");
+                        "Its connections broke. It made its requests again, but has not responded to its leader since.");
     }
 
     static Verdict peers(NodeFixture fixture) throws InterruptedException {

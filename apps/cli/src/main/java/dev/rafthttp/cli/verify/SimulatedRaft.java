@@ -48,7 +48,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
     /** What the node has of the log of this term's leader, as far as it has said. */
     private long acknowledged;
 
-    private boolean isAnswered;
+    private boolean hasResponse;
 
     /** Whether the node did not follow the last leader. The next one does not wait for it as long. */
     private boolean isLost;
@@ -76,7 +76,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
         GOOD,
         /** Has no log, and takes no snapshot. */
         EMPTY,
-        /** Answers heartbeats only. */
+        /** Responds to heartbeats only. */
         DEAF,
         SILENT
     }
@@ -118,7 +118,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
         // Again, if the node wants to be elected meanwhile.
         while (!isFollowed && System.nanoTime() - start < atMost.toNanos()) {
             // With one entry more, the log of the node ends where the leader's does.
-            isFollowed = await(atMost, () -> isAnswered) && append(1, 1, 1, atMost);
+            isFollowed = await(atMost, () -> hasResponse) && append(1, 1, 1, atMost);
         }
         synchronized (this) {
             isLost = !isFollowed;
@@ -130,7 +130,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
         role = Role.LEADING;
         term = next;
         acknowledged = end.index;
-        isAnswered = false;
+        hasResponse = false;
         isNodeLeading = false;
         refusals = 0;
         heartbeat();
@@ -292,7 +292,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
             case MsgApp, MsgHeartbeat, MsgSnap -> {
                 return led(at, message);
             }
-            case MsgAppResp, MsgHeartbeatResp -> answered(message);
+            case MsgAppResp, MsgHeartbeatResp -> onResponse(message);
             default -> {
                 // What a node passes on to its leader.
             }
@@ -320,8 +320,8 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
         }
     }
 
-    /** The node answers the first peer as its leader. */
-    private void answered(Message message) {
+    /** The node responds to the first peer as its leader. */
+    private void onResponse(Message message) {
         if (role != Role.LEADING || message.getTerm() < term) {
             return;
         }
@@ -329,7 +329,7 @@ final class SimulatedRaft extends Awaited implements SimulatedPeer.Script, AutoC
             reign(message.getTerm() + 1);
             return;
         }
-        isAnswered = true;
+        hasResponse = true;
         if (message.getReject()) {
             refusals++;
         } else if (message.getType() == MessageType.MsgAppResp && message.getIndex() > acknowledged) {

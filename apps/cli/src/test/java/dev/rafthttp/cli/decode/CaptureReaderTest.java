@@ -37,10 +37,10 @@ class CaptureReaderTest {
 
     @Test
     void shouldCountTheSnapshotDataWhenItIsLargerThanTheHeap() throws IOException {
-        byte[] head = frame(Message.newBuilder().setType(MessageType.MsgSnap).build());
+        byte[] header = frame(Message.newBuilder().setType(MessageType.MsgSnap).build());
         long snapshotData = HEAP_BYTES + 1;
 
-        read(new Repeated(head, head.length + snapshotData)).readSnapshot();
+        read(new Repeated(header, header.length + snapshotData)).readSnapshot();
 
         assertThat(counter.messages).isEqualTo(1);
         assertThat(counter.dataBytes).isEqualTo(snapshotData);

@@ -68,7 +68,7 @@ class LogNamesTest {
     void shouldKnowTheNewNameWhenAMemberGetsAnother() {
         names.put(PEER, "bert");
 
-        assertThat(names.named("peer b2 answers probes")).isEqualTo("peer bert (b2) answers probes");
+        assertThat(names.named("peer b2 responds to probes")).isEqualTo("peer bert (b2) responds to probes");
     }
 
     @ParameterizedTest

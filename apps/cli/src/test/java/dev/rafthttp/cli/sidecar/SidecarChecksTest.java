@@ -299,7 +299,7 @@ class SidecarChecksTest {
     }
 
     @Test
-    void shouldSayWhatIsMissingWhenOnlyAnswersAreAskedFor() {
+    void shouldSayWhatIsMissingWhenOnlyResponsesAreAskedFor() {
         flags.member.name = "a";
         flags.member.initialCluster = "a=https://127.0.0.1:11380";
         flags.tls.clientCertAuth = "true";
@@ -406,7 +406,7 @@ class SidecarChecksTest {
     }
 
     @Test
-    void shouldTellOnlyTheWrongAnswerWhenItSaysWhetherPeersAreAsked() {
+    void shouldTellOnlyTheWrongResponseWhenItSaysWhetherPeersAreAsked() {
         givenFiles("a");
         flags.member.name = "a";
         flags.member.initialCluster = "a=https://127.0.0.1:11380";

@@ -119,8 +119,9 @@ public final class MemberListClient implements AutoCloseable {
     /**
      * Whether a target confirms that a member has been removed; false if it does not respond.
      *
-     * <p>WIRE: etcd remembers removed IDs for ever, and answers their requests for a stream with 410. A member that is merely behind
-     * answers 404. It checks the addressee last, so a request that names none never opens a stream.
+     * <p>WIRE: etcd remembers removed IDs for ever, and responds to their requests for a stream with 410. A member that
+     * is merely behind responds with 404. It checks the addressee last, so a request that names none never opens a
+     * stream.
      */
     public CompletableFuture<Boolean> confirmsRemoval(RelayMember witness, ClusterId cluster, MemberId member) {
         Request request = request(
@@ -169,7 +170,7 @@ public final class MemberListClient implements AutoCloseable {
                     url,
                     Optional.empty(),
                     Optional.empty(),
-                    "it answered " + response.getStatus() + ", and not with the members of a cluster");
+                    "it responded with " + response.getStatus() + ", and not with the members of a cluster");
         }
         return new Reply(
                 url,

@@ -18,7 +18,7 @@ public interface PostFaults {
         }
     };
 
-    /** Whether a posted message gets a fault. If so, it is answered as if it had arrived, and not passed on. */
+    /** Whether a posted message gets a fault. If so, it gets a response as if it had arrived, and is not passed on. */
     boolean takes(Message message, MemberId sender);
 
     /** Whether a snapshot with its data is lost. If so, the connection of its sender is closed. */

@@ -53,8 +53,8 @@ import org.slf4j.LoggerFactory;
  * {@code POST /raft} and the headers of snapshots, to check and count the messages. A snapshot for an uplink goes on as an
  * {@link UploadedPost}.
  *
- * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not answer, the sender's connection is
- * closed, as on a direct link: etcd would take a 502 for the member's own response.
+ * <p>When one side breaks, the other side is closed. If the next hop cannot be reached or does not respond, the
+ * sender's connection is closed, as on a direct link: etcd would take a 502 for the member's own response.
  */
 public final class Forwarder extends ProxyHandler.Reverse {
     /** How long a request or its response may stand still; etcd's {@code ReadTimeout} of its peer server. */
@@ -340,7 +340,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             }
             early = request.leave();
             if (early) {
-                var ignored = onward.abort(new IOException("answered before the end of the request"));
+                var ignored = onward.abort(new IOException("response before the end of the request"));
             }
         }
 
@@ -378,7 +378,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         private final RelayedRequest request;
         private final Response response;
-        private final ByteString.Output heldBack = ByteString.newOutput(MAX_BYTES);
+        private final ByteString.Output buffered = ByteString.newOutput(MAX_BYTES);
 
         ResponseToPost(
                 RelayedRequest request, org.eclipse.jetty.client.Request onward, Response response, Callback callback) {
@@ -389,11 +389,11 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         @Override
         public void onBegin(org.eclipse.jetty.client.Response upstream) {
-            posts.answering(request);
+            posts.onResponseBegin(request);
             super.onBegin(upstream);
         }
 
-        private boolean isHeldBack(org.eclipse.jetty.client.Response upstream) {
+        private boolean isBuffered(org.eclipse.jetty.client.Response upstream) {
             return Refusal.mayMeanRemoval(upstream.getStatus())
                     || (HttpStatus.isSuccess(upstream.getStatus())
                             && !Refusal.isFromMember(posts.cluster(), upstream.getHeaders()::get));
@@ -401,24 +401,24 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
         @Override
         void write(org.eclipse.jetty.client.Response upstream, Content.Chunk chunk, Runnable demander) {
-            if (!isHeldBack(upstream)) {
+            if (!isBuffered(upstream)) {
                 super.write(upstream, chunk, demander);
                 return;
             }
             ByteBuffer piece = chunk.getByteBuffer().slice();
-            byte[] some = new byte[Math.min(piece.remaining(), MAX_BYTES - heldBack.size())];
+            byte[] some = new byte[Math.min(piece.remaining(), MAX_BYTES - buffered.size())];
             piece.get(some);
-            heldBack.write(some, 0, some.length);
+            buffered.write(some, 0, some.length);
             demander.run();
         }
 
         @Override
         void writeEnd(org.eclipse.jetty.client.Response upstream) {
-            if (!isHeldBack(upstream)) {
+            if (!isBuffered(upstream)) {
                 super.writeEnd(upstream);
                 return;
             }
-            ByteString body = heldBack.toByteString();
+            ByteString body = buffered.toByteString();
             String words = body.toStringUtf8().strip();
             if (Refusal.meaning(
                             Refusal.Asked.POST,
@@ -447,7 +447,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             org.eclipse.jetty.client.Response upstream,
             Response response,
             Callback callback) {
-        posts.answered(request, response.getStatus());
+        posts.onResponse(request, response.getStatus());
         super.onProxyToClientResponseComplete(request, onward, upstream, response, callback);
     }
 
@@ -459,7 +459,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             Response response,
             Callback callback,
             Throwable failure) {
-        posts.answered(request, response.getStatus());
+        posts.onResponse(request, response.getStatus());
         ((RelayedRequest) request).abandon();
         super.onProxyToClientResponseFailure(request, onward, upstream, response, callback, failure);
     }

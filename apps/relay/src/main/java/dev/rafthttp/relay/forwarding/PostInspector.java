@@ -235,7 +235,7 @@ public final class PostInspector {
                 .run();
     }
 
-    /** Answers as the member would. */
+    /** Responds as the member would. */
     void take(Response response, Callback callback) {
         response.setStatus(HttpStatus.NO_CONTENT_204);
         response.getHeaders().put(Protocol.CLUSTER_ID, cluster.toString());
@@ -306,7 +306,7 @@ public final class PostInspector {
         refuse(response, callback, refusal.status(), refusal.words());
     }
 
-    /** In the form of Go's {@code http.Error}, as etcd answers. */
+    /** In the form of Go's {@code http.Error}, as etcd responds. */
     void refuse(Response response, Callback callback, int status, String line) {
         response.setStatus(status);
         response.getHeaders().put(Protocol.CLUSTER_ID, cluster.toString());
@@ -482,17 +482,17 @@ public final class PostInspector {
     }
 
     /**
-     * The next hop begins to answer, so it has the body. The body's memory is free before the sender gets the response: a sender that
-     * posts one message after the other never finds the memory taken by itself.
+     * The next hop begins to respond, so it has the body. The body's memory is free before the sender gets the
+     * response: a sender that posts one message after the other never finds the memory taken by itself.
      */
-    void answering(Request request) {
+    void onResponseBegin(Request request) {
         if (request.getAttribute(CHARGE) instanceof MemoryBudget.Charge charge) {
             charge.close();
         }
     }
 
-    /** The next hop has answered. */
-    void answered(Request request, int status) {
+    /** The next hop has responded. */
+    void onResponse(Request request, int status) {
         CountedMessage message = CountedMessage.take(request);
         if (message != null) {
             if (HttpStatus.isSuccess(status)) {

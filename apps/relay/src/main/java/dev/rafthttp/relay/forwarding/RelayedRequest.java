@@ -36,7 +36,7 @@ final class RelayedRequest extends Request.Wrapper {
         private static final long serialVersionUID = 1;
 
         LeftException() {
-            super("the next hop answered before the end of the body");
+            super("the next hop responded before the end of the body");
         }
     }
 
@@ -98,7 +98,7 @@ final class RelayedRequest extends Request.Wrapper {
     }
 
     /**
-     * Ends the reading for the next hop, which has answered.
+     * Ends the reading for the next hop, which has responded.
      *
      * @return false if the body has been read to its end; or not at all, and its sender waits to be told to send it
      */

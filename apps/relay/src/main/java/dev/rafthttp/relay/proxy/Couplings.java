@@ -258,7 +258,7 @@ final class Couplings {
                             () -> tell(
                                     link,
                                     coupling -> coupling.sourceRefused(new PeerUnreachableException(
-                                            "nothing stands for member " + link.to() + " now"))));
+                                            "there is no proxy for member " + link.to() + " now"))));
         }
 
         @Override

@@ -138,7 +138,7 @@ final class Frontend implements AutoCloseable {
         return peers.refused();
     }
 
-    /** How many requests were answered with a status of 400 or above, by status. */
+    /** How many responses had a status of 400 or above, by status. */
     Map<Integer, Long> refusedRequests() {
         return peers.refusedRequests();
     }
@@ -153,7 +153,7 @@ final class Frontend implements AutoCloseable {
         PeerConnectors.release(connector);
     }
 
-    /** Begins to answer. */
+    /** Begins to handle requests. */
     synchronized void start() {
         try {
             jetty.start();

@@ -136,7 +136,7 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Lets a handler answer what other relays ask at the uplink. Call before {@link #start}. */
+    /** Lets a handler handle what other relays ask at the uplink. Call before {@link #start}. */
     public synchronized void serveRelays(Request.Handler directory) {
         relays = Optional.of(directory);
     }
@@ -316,7 +316,7 @@ public final class MemberProxies implements AutoCloseable {
         }
         traffic.of(sender, new MemberId(message.getTo())).dropped(message.getType(), "no_proxy");
         return SnapshotSender.unsent(
-                data, new PeerUnreachableException("nothing stands for member " + sender + " now"));
+                data, new PeerUnreachableException("there is no proxy for member " + sender + " now"));
     }
 
     private final class LocalUplink implements Uplink {

@@ -83,7 +83,7 @@ public final class MemberProxy implements AutoCloseable {
      * @param member the member that it proxies
      * @param callback takes the messages that its streams bring
      * @param faults made in what is posted to it
-     * @param relays answers other relays; empty unless the member is the local one
+     * @param relays handles the requests of other relays; empty unless the member is the local one
      * @param couplings decide when its streams open and close
      * @param events are told what its frontend refuses, and of its snapshots
      * @param threads shared by all member proxies
@@ -242,7 +242,7 @@ public final class MemberProxy implements AutoCloseable {
         return member;
     }
 
-    /** Takes the ports it listens at, and answers nothing yet. */
+    /** Takes the ports it listens at, and handles no request yet. */
     void bind() {
         frontend.listen(topology.listens(member));
     }
@@ -327,7 +327,7 @@ public final class MemberProxy implements AutoCloseable {
         return frontend.refusedConnections();
     }
 
-    /** How many requests were answered with a status of 400 or above, by status. */
+    /** How many responses had a status of 400 or above, by status. */
     public Map<Integer, Long> refusedRequests() {
         return frontend.refusedRequests();
     }

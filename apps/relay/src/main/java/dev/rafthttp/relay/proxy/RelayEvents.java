@@ -64,7 +64,7 @@ public final class RelayEvents implements Coupling.Listener {
 
     /** Requests that were refused. */
     private record Refusal(
-            MemberId frontend, Optional<MemberId> from, RequestKind request, int status, boolean isContest) {}
+            MemberId frontend, Optional<MemberId> from, RequestKind request, int status, boolean isDuplicateMember) {}
 
     private record RequestRefused(
             MemberId frontend,
@@ -115,7 +115,7 @@ public final class RelayEvents implements Coupling.Listener {
         refusals = new Repeated<>(
                 TOLD_EVERY.toMillis(),
                 (refusal, count, total, reason) -> refused.add(
-                        refusal.isContest() ? "member-contested" : "request-refused",
+                        refusal.isDuplicateMember() ? "duplicate-member" : "request-refused",
                         refusal.toString(),
                         new RequestRefused(
                                 refusal.frontend(),
@@ -228,12 +228,12 @@ public final class RelayEvents implements Coupling.Listener {
     }
 
     /**
-     * A request to a frontend was answered with a refusal, by the relay or by the member behind it.
+     * A request to a frontend was refused, by the relay or by the member behind it.
      *
      * @param from the member that asked, if the relay knows it
      */
     void requestRefused(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
-        boolean isContest = reason.startsWith(Protocol.MEMBER_CONTESTED);
-        refusals.add(new Refusal(frontend, from, request, status, isContest), reason, later);
+        boolean isDuplicateMember = reason.startsWith(Protocol.DUPLICATE_MEMBER);
+        refusals.add(new Refusal(frontend, from, request, status, isDuplicateMember), reason, later);
     }
 }

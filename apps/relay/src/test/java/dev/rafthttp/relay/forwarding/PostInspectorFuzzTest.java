@@ -42,7 +42,7 @@ public class PostInspectorFuzzTest {
     private static final int LIMIT = 8 << 10;
 
     private static final Limits LIMITS = Limits.OF_JVM.withHeap(new HeapLimits(LIMIT, LIMIT, LIMIT, LIMIT));
-    private static final MemberId STANDS_FOR = new MemberId(GoldenStream.READER);
+    private static final MemberId PROXIED = new MemberId(GoldenStream.READER);
     private static final MemoryBudget BUDGET = new MemoryBudget(512 << 10);
     private static final PostInspector INSPECTOR = inspector();
 
@@ -90,7 +90,7 @@ public class PostInspectorFuzzTest {
                         new CollectedRequest(Doing.as(Request.class, this::responseOfRequest), onward.get(0), false);
                 assertThat(collected.getLength()).isEqualTo(input.length);
                 assertThat(bytes(collected)).isEqualTo(input);
-                assertThat(message().getTo()).isEqualTo(STANDS_FOR.value());
+                assertThat(message().getTo()).isEqualTo(PROXIED.value());
             }
             atEnd.forEach(Runnable::run);
             assertThat(BUDGET.bytes()).isZero();
@@ -152,11 +152,11 @@ public class PostInspectorFuzzTest {
 
     private static PostInspector inspector() {
         Traffic traffic = new Traffic();
-        traffic.know(STANDS_FOR);
+        traffic.know(PROXIED);
         traffic.know(new MemberId(GoldenStream.WRITER));
         return new PostInspector(
                 ClusterId.parse("cdf818194e3a8c32"),
-                STANDS_FOR,
+                PROXIED,
                 new MemberId(0xdead)::equals,
                 traffic,
                 LIMITS,

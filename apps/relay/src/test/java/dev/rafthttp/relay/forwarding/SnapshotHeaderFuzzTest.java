@@ -39,7 +39,7 @@ public class SnapshotHeaderFuzzTest {
         List<ByteString> found = new ArrayList<>();
         List<Refused> broken = new ArrayList<>();
         // One half of all messages may not pass.
-        SnapshotHeader head = new SnapshotHeader(
+        SnapshotHeader header = new SnapshotHeader(
                 new Body(input),
                 LIMIT,
                 MemoryBudget.unlimited().open(),
@@ -52,7 +52,7 @@ public class SnapshotHeaderFuzzTest {
 
         ByteArrayOutputStream passed = new ByteArrayOutputStream();
         boolean isRefused = false;
-        for (Content.Chunk chunk = head.read(); chunk != null; chunk = chunk.isLast() ? null : head.read()) {
+        for (Content.Chunk chunk = header.read(); chunk != null; chunk = chunk.isLast() ? null : header.read()) {
             if (Content.Chunk.isFailure(chunk)) {
                 isRefused = true;
                 break;

@@ -118,7 +118,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldAnswerTheReaderAsTheWriterAnswersWhenAlone() {
+    void shouldRespondToTheReaderAsTheWriterRespondsWhenAlone() {
         Coupling coupling = alone();
         coupling.start();
 
@@ -352,7 +352,7 @@ class CouplingTest {
     }
 
     @Test
-    void shouldAnswerTheReaderAtTheFirstByteWhenTheOtherRelayPushes() {
+    void shouldRespondToTheReaderAtTheFirstByteWhenTheOtherRelayPushes() {
         Coupling coupling = besideTheReader();
         coupling.sinkAsked(request("b"));
         assertDone();

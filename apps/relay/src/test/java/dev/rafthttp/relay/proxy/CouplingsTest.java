@@ -183,7 +183,7 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldAnswerARequestThatComesBeforeTheMeeting() {
+    void shouldRespondToARequestThatComesBeforeTheMeeting() {
         couplings.of(Relays.B).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
             @Override
             public void accept() {

@@ -25,7 +25,7 @@ class TopologyTest {
     }
 
     @Test
-    void shouldTalkToTheMemberBesideItOnlyWhenStandingForAnother() {
+    void shouldTalkToTheMemberBesideItOnlyWhenProxyingAnother() {
         assertThat(BESIDE_A.arePeers(Relays.B, Relays.A)).isTrue();
         assertThat(BESIDE_A.arePeers(Relays.B, Relays.C)).isFalse();
         assertThat(BESIDE_A.dialect(Relays.A)).isEqualTo(Dialect.ETCD);
@@ -33,7 +33,7 @@ class TopologyTest {
     }
 
     @Test
-    void shouldTalkToTheOthersOverUplinksWhenStandingForTheMemberBesideIt() {
+    void shouldTalkToTheOthersOverUplinksWhenProxyingTheMemberBesideIt() {
         assertThat(BESIDE_A.arePeers(Relays.A, Relays.B)).isTrue();
         assertThat(BESIDE_A.arePeers(Relays.A, Relays.C)).isTrue();
         assertThat(BESIDE_A.dialect(Relays.B)).isEqualTo(Dialect.PUSH);
@@ -41,7 +41,7 @@ class TopologyTest {
     }
 
     @Test
-    void shouldListenAtTheUplinkWhenStandingForTheMemberBesideIt() {
+    void shouldListenAtTheUplinkWhenProxyingTheMemberBesideIt() {
         URI frontend = URI.create("http://127.0.0.1:11380");
         URI nextHop = URI.create("http://127.0.0.1:21380");
 

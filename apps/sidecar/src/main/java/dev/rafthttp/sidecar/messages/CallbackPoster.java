@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Posts received messages to the node, in order. There is one post at a time. It carries the messages that came while
- * the post before was being answered. It has at most {@link #MAX_POST_BYTES}, unless its only message is larger.
+ * the post before was waiting for its response. It has at most {@link #MAX_POST_BYTES}, unless its only message is larger.
  *
  * <p>If the node refuses the content of a post, its messages are posted in smaller parts, and a message that is refused alone is
  * dropped and counted. After any other failure the post is repeated until it succeeds. Meanwhile the inbox fills, and then the
@@ -89,7 +89,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
 
     // Belong to the owner of the token.
 
-    /** What is posted until it is answered; null if the next post has to be made. */
+    /** What is posted until it gets a response; null if the next post has to be made. */
     private byte @Nullable [] body = {};
 
     /** Messages that were taken, and that the node does not have yet. The first ones are in the body. */
@@ -135,7 +135,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         next();
     }
 
-    /** Whether the last post was answered with 2xx. False before the first. */
+    /** Whether the last post got status 2xx. False before the first. */
     @Override
     public boolean isAttached() {
         return attached;
@@ -204,10 +204,10 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
                 .headers(headers ->
                         token.ifPresent(file -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + file.get())))
                 .body(new ByteBufferRequestContent(FrameBatch.CONTENT_TYPE, Buffers.split(ByteBuffer.wrap(messages))))
-                .send(this::answered);
+                .send(this::onResponse);
     }
 
-    private void answered(Result result) {
+    private void onResponse(Result result) {
         // 2xx means that the node has the messages, even if the rest of the response does not arrive.
         int status = result.getResponse() == null ? 0 : result.getResponse().getStatus();
         if (HttpStatus.isSuccess(status)) {
@@ -228,7 +228,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         }
         successes = 0;
         if (CONTENT_REFUSED.contains(status) && frames.posted > 0) {
-            refused("answered " + status + " to");
+            refused("responded with " + status + " to");
             next();
             return;
         }
@@ -248,7 +248,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
             frames.posted = 0;
             body = new byte[0];
         }
-        again(result.isSucceeded() ? "it answered " + status : String.valueOf(result.getFailure()));
+        again(result.isSucceeded() ? "it responded with " + status : String.valueOf(result.getFailure()));
     }
 
     /** @param how what the node did, for the log */

@@ -18,7 +18,7 @@ public interface NodeLink extends AutoCloseable {
     /** Whether all messages that were taken from the inbox have been handed over. */
     boolean isIdle();
 
-    /** Answers {@code GET /v1/messages}. */
+    /** Handles {@code GET /v1/messages}. */
     void read(Request request, Response response, Callback callback);
 
     @Override

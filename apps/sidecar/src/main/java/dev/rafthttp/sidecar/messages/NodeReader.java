@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers one {@code GET /v1/messages}: writes the messages of the inbox into the response.
+ * Handles one {@code GET /v1/messages}: writes the messages of the inbox into the response.
  *
  * <p>The reader has no thread of its own. It has a token, {@link #draining}, as a lane of the transport does. The owner
  * of the token owns the batch and the response. A thread that brings a message to an idle reader writes it itself.

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the messages of one {@code POST /v1/messages}, and answers it. Belongs to the thread that reads the body.
+ * Counts the messages of one {@code POST /v1/messages}, and responds to it. Belongs to the thread that reads the body.
  *
  * <p>A message that may not be sent, or whose peer is unknown, is dropped, as is a message whose lane is full. The rest
  * of the body is still read. Bytes that are not a message end the request, because nobody knows where the next message
@@ -131,17 +131,17 @@ public final class PostedMessages {
         return outgoing.isClosing();
     }
 
-    /** Answers with the counts. */
+    /** Responds with the counts. */
     void respond() {
         Json.respond(response, callback, HttpStatus.OK_200, counts());
     }
 
-    /** Answers with the counts before the end of the body. */
+    /** Responds with the counts before the end of the body. */
     void respondEarly() {
         RefusedBody.respond(request, response, callback, HttpStatus.OK_200, counts());
     }
 
-    /** Answers with an error, and with the counts, because the messages before the error have been sent. */
+    /** Responds with an error, and with the counts, because the messages before the error have been sent. */
     public void refuse(int status, String error) {
         RefusedBody.refuse(request, response, callback, status, withCounts(error));
     }
@@ -151,12 +151,12 @@ public final class PostedMessages {
     }
 
     /**
-     * Answers that there is no memory for a message. The caller has released what was collected of it.
+     * Responds that there is no memory for a message. The caller has released what was collected of it.
      *
      * @param cause an OutOfMemoryError or a {@link dev.rafthttp.MemoryLimitException}
      */
     void refuseForMemory(long offset, Throwable cause) {
-        ErrorGuard.answered(request, cause);
+        ErrorGuard.handled(request, cause);
         long suppressed = SHORTAGES.acquire();
         if (suppressed >= 0) {
             LOG.warn(

@@ -30,7 +30,7 @@ public final class PeersApi extends MemberResource {
         this.usual = usual;
     }
 
-    /** Answers a request for the whole list. A PUT is answered when its whole body has been read. */
+    /** Handles a request for the whole list. A PUT gets a response when its whole body has been read. */
     public void handleAll(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;

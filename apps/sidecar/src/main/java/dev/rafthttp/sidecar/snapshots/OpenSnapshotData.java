@@ -28,7 +28,7 @@ import org.eclipse.jetty.util.resource.Resource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshot data that is open while one request is answered. Its length, its validators and its bytes always come from the
+ * Snapshot data that is open while one request is handled. Its length, its validators and its bytes always come from the
  * same file, even if that file is deleted meanwhile, or replaced by a newer one with the same name. Belongs to the
  * request.
  */
@@ -156,7 +156,7 @@ final class OpenSnapshotData implements HttpContent {
                     sink,
                     callback);
         } catch (IOException | Error e) {
-            // Jetty would answer it like an error of the client.
+            // Jetty would treat it like an error of the client.
             callback.failed(e);
         }
     }

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * One {@code POST /v1/snapshots}. Its body is a frame with the message, followed by the snapshot data. This class is the
  * stream from which the snapshot data is read. If the request names a file, the body is only the frame.
  *
- * <p>Message and snapshot data are read as they arrive, and no thread waits for the node. The request is answered when the
+ * <p>Message and snapshot data are read as they arrive, and no thread waits for the node. The request gets a response when the
  * whole snapshot data has been read, or when sending fails before that. An event later tells whether the peer has taken the
  * snapshot.
  *
@@ -80,7 +80,7 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     private final AtomicLong read = new AtomicLong();
 
     // Guarded by this.
-    private boolean answered;
+    private boolean responded;
 
     /**
      * What has arrived of the snapshot data and has not been read. At first, this is what came together with the message.
@@ -202,7 +202,7 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
             return false;
         } catch (OutOfMemoryError | MemoryLimitException e) {
             decoder.close();
-            ErrorGuard.answered(request, e);
+            ErrorGuard.handled(request, e);
             busy("the message exceeds the memory limit in the heap of "
                     + Runtime.getRuntime().maxMemory() + " bytes: send a smaller message, or try again later");
             long suppressed = SHORTAGES.acquire();
@@ -320,7 +320,7 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     @Override
     public boolean isReadable(Runnable ready) {
         synchronized (this) {
-            if (answered || hasLeft()) {
+            if (responded || hasLeft()) {
                 return true;
             }
             arrived = ready;
@@ -368,8 +368,8 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
 
     /** Reads bytes that have arrived. Returns -1 at the end. */
     private synchronized int take(byte[] buffer, int offset, int length) throws IOException {
-        if (answered) {
-            throw new IOException("the request has been answered");
+        if (responded) {
+            throw new IOException("the response has been sent");
         }
         if (!hasLeft()) {
             throw new IOException("nothing has arrived: read only when isReadable returns true");
@@ -427,10 +427,10 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
 
     private void respond(int status, JsonObject json) {
         synchronized (this) {
-            if (answered) {
+            if (responded) {
                 return;
             }
-            answered = true;
+            responded = true;
             decoder.close();
             release();
         }
@@ -449,7 +449,7 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
 
     /**
      * Runs a task that may ask Jetty for more bytes, or end the exchange. If Jetty has already been asked, the task waits until it has
-     * answered.
+     * called back.
      */
     private void afterDemand(Runnable task) {
         synchronized (this) {

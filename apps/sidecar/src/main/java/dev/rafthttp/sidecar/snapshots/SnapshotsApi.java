@@ -214,7 +214,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         }
     }
 
-    /** Finds a condition that is not a list of tags. To some of them Jetty would answer 500. */
+    /** Finds a condition that is not a list of tags. To some of them Jetty would respond with 500. */
     private static Optional<String> errorInConditions(Request request) {
         for (HttpHeader header : List.of(HttpHeader.IF_MATCH, HttpHeader.IF_NONE_MATCH)) {
             for (String value : request.getHeaders().getValuesList(header)) {
@@ -315,7 +315,7 @@ public final class SnapshotsApi extends Handler.Abstract {
         }
     }
 
-    /** Gives the transport a message and its data. The request is answered when its body has been read. */
+    /** Gives the transport a message and its data. The request gets a response when its body has been read. */
     private void send(Routed routed, PostedSnapshot posted) {
         Message message = routed.message();
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A node that begins to answer, and never comes to an end. */
+/** A node that begins to respond, and never comes to an end. */
 class CallbackPosterTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long WHOLE_POST_MILLIS = 300;
@@ -39,14 +39,14 @@ class CallbackPosterTest {
         threads.shutdownNow();
     }
 
-    /** Answers every post with headers, and then a byte at a time, faster than any idle timeout. */
-    private URI dripping(String head) throws IOException {
+    /** Responds to every post with headers, and then a byte at a time, faster than any idle timeout. */
+    private URI dripping(String headers) throws IOException {
         ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         threads.execute(() -> {
             while (!closed) {
                 try {
                     Socket connection = node.accept();
-                    threads.execute(() -> drip(connection, head));
+                    threads.execute(() -> drip(connection, headers));
                 } catch (IOException e) {
                     throw new AssertionError(e);
                 }
@@ -55,14 +55,14 @@ class CallbackPosterTest {
         return URI.create("http://127.0.0.1:" + node.getLocalPort() + "/take");
     }
 
-    private void drip(Socket connection, String head) {
+    private void drip(Socket connection, String headers) {
         try (connection) {
             InputStream in = connection.getInputStream();
             if (in.read() < 0) {
                 return;
             }
             posts.incrementAndGet();
-            connection.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            connection.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
             await().forever().pollInterval(Duration.ofMillis(10)).until(() -> {
                 connection.getOutputStream().write('x');
                 return closed;

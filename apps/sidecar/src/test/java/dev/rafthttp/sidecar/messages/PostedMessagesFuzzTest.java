@@ -47,7 +47,7 @@ public class PostedMessagesFuzzTest {
     private static final List<Object> OFFERED = new ArrayList<>();
     private static final Outgoing OUTGOING = outgoing();
 
-    /** How a body was answered, and what was sent until then. */
+    /** The response to a body, and what was sent until then. */
     private record Outcome(int status, JsonObject responseBody, List<Object> sent) {
         /** Whether both say the same. An error may say more, the more of the body has arrived. */
         boolean isLike(Outcome other) {
@@ -68,7 +68,7 @@ public class PostedMessagesFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldSendAndAnswerTheSameWhereverTheBodyIsCut(byte[] input) {
+    void shouldSendAndRespondAlikeWhereverTheBodyIsCut(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -49,7 +49,7 @@ class ReadersTest {
         going.shutdownNow();
     }
 
-    /** As much of Jetty's interface as a reader asks; whatever it asks of a part of it is answered by the same. */
+    /** As much of Jetty's interface as a reader asks; whatever it asks of a part of it is handled by the same object. */
     private static <T> T part(Class<T> type, ByteArrayEndPoint connection) {
         HttpFields.Mutable headers = HttpFields.build();
         Object part = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {

@@ -111,12 +111,12 @@ class ReceivedSnapshotsTest {
     @Test
     void shouldGiveTheClaimBackWhenRaftFailsLater() throws Exception {
         RecordingCallback raft = new RecordingCallback();
-        raft.room().holdWhen(message -> true);
+        raft.backpressure().holdWhen(message -> true);
         ReceivedSnapshots snapshotStore = snapshotStore(raft);
         snapshotStore.receive(SNAPSHOT, snapshotData());
         assertThat(snapshotStore.path(key(INDEX))).exists();
 
-        raft.room().fail(new RejectedExecutionException("closing"));
+        raft.backpressure().fail(new RejectedExecutionException("closing"));
 
         assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
     }
@@ -176,7 +176,7 @@ class ReceivedSnapshotsTest {
     @Test
     void shouldDeleteWhatIsTooOldUnlessItIsArrivingAgain() throws Exception {
         RecordingCallback raft = new RecordingCallback();
-        raft.room().holdWhen(message -> true);
+        raft.backpressure().holdWhen(message -> true);
         ReceivedSnapshots snapshotStore = snapshotStore(raft);
         snapshotStore.receive(snapshot(0xa, 3), snapshotData());
         leave(snapshotStore, 1, Duration.ofHours(25));

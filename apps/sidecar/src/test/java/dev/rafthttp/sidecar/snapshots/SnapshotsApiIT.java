@@ -89,7 +89,7 @@ class SnapshotsApiIT {
                 2);
         Outgoing outgoing = new Outgoing(
                 A, peers, doing(StreamControl.class), events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
-        FileSnapshotStore files = new FileSnapshotStore(folder.resolve("databases"));
+        FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
         api = new SnapshotsApi(
                 transport,
                 outgoing,
@@ -117,7 +117,7 @@ class SnapshotsApiIT {
     }
 
     private Path dataFile(long term, long index) {
-        return new FileSnapshotStore(folder.resolve("databases")).path(term, index);
+        return new FileSnapshotStore(folder.resolve("snapshot-data")).path(term, index);
     }
 
     @Test
@@ -227,7 +227,7 @@ class SnapshotsApiIT {
                     If-None-Match, a,             200
                     """)
     void shouldNameAConditionThatCannotBeRead(String header, String value, int status) throws Exception {
-        Files.write(folder.resolve("databases").resolve("%016x-%016x.snap.db".formatted(7, 9)), new byte[10]);
+        Files.write(folder.resolve("snapshot-data").resolve("%016x-%016x.snap.db".formatted(7, 9)), new byte[10]);
 
         HttpResponse<String> response = http.send(
                 HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
@@ -247,7 +247,7 @@ class SnapshotsApiIT {
 
     @Test
     void shouldLetGoOfTheSnapshotDataWhenIfNoneMatchIsNoList() throws Exception {
-        Path file = folder.resolve("databases").resolve("%016x-%016x.snap.db".formatted(7, 9));
+        Path file = folder.resolve("snapshot-data").resolve("%016x-%016x.snap.db".formatted(7, 9));
         Files.write(file, new byte[10]);
         int requests = 200;
         long before = openFiles();

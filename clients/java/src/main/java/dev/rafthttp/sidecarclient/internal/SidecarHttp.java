@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class SidecarHttp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
 
-    /** The sidecar is on the same machine, and answers much sooner if it answers at all. */
+    /** The sidecar is on the same machine, and responds much sooner if it responds at all. */
     private static final long RESPONSE_SECONDS = 5;
 
     /** A node that is busy holds its posts back, as it does with those of its sidecar. */
@@ -206,7 +206,7 @@ public final class SidecarHttp implements AutoCloseable {
 
     /** The exception for a response with an unexpected status. */
     public static IOException refused(int status, String body) {
-        return new IOException("it answered " + status + ": " + body.strip());
+        return new IOException("it responded with " + status + ": " + body.strip());
     }
 
     @Override

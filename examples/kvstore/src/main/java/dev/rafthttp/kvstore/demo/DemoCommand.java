@@ -76,7 +76,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Option(
             names = "--keep",
-            description = "keep the members running until Ctrl-C; each of them answers PUT and GET /kv/{key}, and a web"
+            description = "keep the members running until Ctrl-C; each of them serves PUT and GET /kv/{key}, and a web"
                     + " dashboard shows them")
     private boolean keep;
 

@@ -27,12 +27,12 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@code PUT} and {@code GET /kv/{key}}, and {@code GET /kv/}, at one member.
+ * Handles {@code PUT} and {@code GET /kv/{key}}, and {@code GET /kv/}, at one member.
  *
- * <p>{@code PUT} takes the body as the value. It answers 204 when the write is committed, 307 with the leader's URL if
+ * <p>{@code PUT} takes the body as the value. It responds with 204 when the write is committed, 307 with the leader's URL if
  * this member does not lead, and 503 if there is no leader or if nobody knows whether the write will be committed.
- * {@code GET} reads the member's own copy, which may be behind the leader's, and answers 200 or 404. Without a key, it
- * answers the whole copy as JSON.
+ * {@code GET} reads the member's own copy, which may be behind the leader's, and returns 200 or 404. Without a key, it
+ * returns the whole copy as JSON.
  */
 final class KvHandler extends Handler.Abstract {
     private static final long COMMIT_TIMEOUT_SECONDS = 5;
@@ -58,7 +58,7 @@ final class KvHandler extends Handler.Abstract {
                 Json.respond(response, callback, HttpStatus.OK_200, json(node.replica()));
             } else {
                 response.getHeaders().put(HttpHeader.ALLOW, "GET");
-                respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is answered without a key");
+                respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is allowed without a key");
             }
         } else if (HttpMethod.PUT.is(request.getMethod())) {
             ValueBody.read(request, response, callback, value -> put(key, value, request, response, callback));
@@ -66,7 +66,7 @@ final class KvHandler extends Handler.Abstract {
             get(key, response, callback);
         } else {
             response.getHeaders().put(HttpHeader.ALLOW, "GET, PUT");
-            respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and PUT are answered here");
+            respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET and PUT are allowed here");
         }
         return true;
     }

@@ -50,7 +50,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     /**
-     * Binds the port, without answering requests.
+     * Binds the port, without handling requests.
      *
      * @throws CannotRunException if the port cannot be bound
      */
@@ -64,7 +64,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     /**
-     * Begins to answer requests. Binds the port, unless that has been done.
+     * Begins to handle requests. Binds the port, unless that has been done.
      *
      * @throws CannotRunException if the port cannot be bound
      */

@@ -12,7 +12,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Answers requests about the state of one member: {@code GET /status}; {@code GET /healthz}, which is 200 while the
+ * Handles requests about the state of one member: {@code GET /status}; {@code GET /healthz}, which is 200 while the
  * process is alive; and {@code GET /readyz}, which is 200 if the member is connected to its peers and knows the leader,
  * and otherwise 503 with what is missing.
  */
@@ -39,7 +39,7 @@ final class StateHandler extends Handler.Abstract {
         }
         if (!HttpMethod.GET.is(request.getMethod())) {
             response.getHeaders().put(HttpHeader.ALLOW, "GET");
-            error(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is answered here");
+            error(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is allowed here");
             return true;
         }
         switch (path) {

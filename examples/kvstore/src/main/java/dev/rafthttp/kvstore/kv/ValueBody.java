@@ -43,7 +43,7 @@ final class ValueBody implements ContentReader.Sink {
     /**
      * Reads a value, or refuses the request.
      *
-     * @param taker receives the value, and answers the request
+     * @param taker receives the value, and responds to the request
      */
     static void read(Request request, Response response, Callback callback, Consumer<ByteString> taker) {
         if (request.getLength() > KvServer.MAX_VALUE_BYTES) {

@@ -74,7 +74,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldAnswerNotFoundWhenThereIsNoSuchKey() throws Exception {
+    void shouldRespondWithNotFoundWhenThereIsNoSuchKey() throws Exception {
         HttpResponse<String> response = get(leader(), "nothing");
 
         assertThat(response.statusCode()).isEqualTo(404);

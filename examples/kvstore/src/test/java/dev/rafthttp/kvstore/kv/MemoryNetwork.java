@@ -97,7 +97,7 @@ public final class MemoryNetwork implements TransportFactory {
         }
 
         @Override
-        public CompletionStage<Void> sendSnapshot(Message message, InputStream database, long size) {
+        public CompletionStage<Void> sendSnapshot(Message message, InputStream snapshotData, long size) {
             throw new UnsupportedOperationException("the demo's snapshots are in their messages");
         }
 

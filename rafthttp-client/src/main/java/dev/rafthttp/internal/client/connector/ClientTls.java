@@ -32,7 +32,7 @@ public final class ClientTls {
 
     /**
      * Makes the connections of a client that dials peers. Each request must be tagged with the ID of the member that it
-     * is for, which is compared with the certificate of whoever answers.
+     * is for, which is compared with the certificate of whoever responds.
      *
      * @param files for peers whose URLs are https; empty: the JVM's default
      */

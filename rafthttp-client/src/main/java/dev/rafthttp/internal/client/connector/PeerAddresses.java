@@ -46,7 +46,7 @@ public final class PeerAddresses implements SocketAddressResolver {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAddresses.class);
 
     /**
-     * How long a dial waits for the name server if there are last addresses. A working name server answers in
+     * How long a dial waits for the name server if there are last addresses. A working name server responds in
      * milliseconds.
      */
     static final Duration SILENCE = Duration.ofMillis(200);
@@ -140,20 +140,20 @@ public final class PeerAddresses implements SocketAddressResolver {
                 }
             } catch (RuntimeException | Error e) {
                 // The pool has stopped, or there is no memory. Without a response, nobody would look the name up again.
-                answered(List.of(), e);
+                resolved(List.of(), e);
             }
         }
 
         private void lookUp() {
             try {
-                answered(Arrays.asList(lookup.addressesOf(host)), null);
+                resolved(Arrays.asList(lookup.addressesOf(host)), null);
             } catch (UnknownHostException | RuntimeException | Error failure) {
-                answered(List.of(), failure);
+                resolved(List.of(), failure);
             }
         }
 
         /** @param failure null if the lookup found the addresses */
-        private void answered(List<InetAddress> addresses, @Nullable Throwable failure) {
+        private void resolved(List<InetAddress> addresses, @Nullable Throwable failure) {
             List<InetAddress> last;
             List<Waiting> told;
             synchronized (this) {

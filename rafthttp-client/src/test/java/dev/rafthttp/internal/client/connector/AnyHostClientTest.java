@@ -64,8 +64,8 @@ class AnyHostClientTest {
         return new InetSocketAddress("127.0.0.1", 0);
     }
 
-    private int start(HttpServer answering, AnyHostClient client) throws Exception {
-        server = answering;
+    private int start(HttpServer responding, AnyHostClient client) throws Exception {
+        server = responding;
         server.createContext("/", exchange -> {
             asked.add(exchange.getRequestHeaders().getFirst("Host") + " " + exchange.getRequestURI());
             exchange.sendResponseHeaders(204, -1);

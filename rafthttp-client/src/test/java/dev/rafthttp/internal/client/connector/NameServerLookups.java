@@ -16,13 +16,13 @@ import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 
 /**
- * Looks one name up while its name server, a script of this process, answers in one way after the other, and prints
+ * Looks one name up while its name server, a script of this process, responds in one way after the other, and prints
  * what a dial then gets. Runs in a process of its own, where {@code /etc/resolv.conf} names loopback: see {@link
  * NameServerIT}.
  */
 final class NameServerLookups {
     private static final int PORT = 53;
-    private static final byte[] RECORD_HEAD = {(byte) 0xC0, 0x0C, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4};
+    private static final byte[] RECORD_HEADER = {(byte) 0xC0, 0x0C, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4};
     private static final byte[] ADDRESS = {10, 0, 0, 1};
 
     /** DNS's RCODE. */
@@ -101,7 +101,7 @@ final class NameServerLookups {
         response.putShort((short) (hasAddress ? 1 : 0)).putShort((short) 0).putShort((short) 0);
         response.put(question);
         if (hasAddress) {
-            response.put(RECORD_HEAD).put(ADDRESS);
+            response.put(RECORD_HEADER).put(ADDRESS);
         }
         byte[] whole = new byte[response.position()];
         response.flip().get(whole);

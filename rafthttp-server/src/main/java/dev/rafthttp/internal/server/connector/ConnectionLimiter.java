@@ -56,7 +56,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private static final String TRACKED = TrackedConnection.class.getName();
     private static final String LIMITER = ConnectionLimiter.class.getName();
 
-    /** A slow head is noticed up to this much later than allowed. */
+    /** Slow headers are noticed up to this much later than allowed. */
     private static final long TICK_MILLIS = 500;
 
     private final AccessLimits limits;
@@ -239,10 +239,10 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    private static <K> void remove(Map<K, Set<TrackedConnection>> rooms, K key, TrackedConnection tracked) {
-        Set<TrackedConnection> room = rooms.get(key);
-        if (room != null && room.remove(tracked) && room.isEmpty()) {
-            rooms.remove(key);
+    private static <K> void remove(Map<K, Set<TrackedConnection>> byKey, K key, TrackedConnection tracked) {
+        Set<TrackedConnection> connections = byKey.get(key);
+        if (connections != null && connections.remove(tracked) && connections.isEmpty()) {
+            byKey.remove(key);
         }
     }
 
@@ -332,9 +332,9 @@ public final class ConnectionLimiter implements Connection.Listener {
                 // Closed meanwhile, or known already.
                 return true;
             }
-            Set<TrackedConnection> room = byMember.getOrDefault(member, Set.of());
-            if (room.size() >= limits.connectionsPerMember()) {
-                unused = room.stream().filter(each -> !each.isInUse()).findFirst();
+            Set<TrackedConnection> connections = byMember.getOrDefault(member, Set.of());
+            if (connections.size() >= limits.connectionsPerMember()) {
+                unused = connections.stream().filter(each -> !each.isInUse()).findFirst();
                 if (unused.isEmpty()) {
                     count(Reason.TOO_MANY_OF_MEMBER, tracked);
                     return false;
@@ -381,7 +381,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         return Objects.requireNonNull(counts.get(reason)).sum();
     }
 
-    /** How many requests were answered with a status of 400 or above, by status. */
+    /** How many responses had a status of 400 or above, by status. */
     SortedMap<Integer, Long> refusedRequests() {
         return new TreeMap<>(refusedRequests);
     }
@@ -419,7 +419,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    /** Closes the connections whose heads are late. */
+    /** Closes the connections whose headers are late. */
     void closeLate() {
         long now = nanoTime.getAsLong();
         List<TrackedConnection> late;

@@ -163,7 +163,7 @@ public final class PeerConnectors implements AutoCloseable {
         return refused;
     }
 
-    /** How many requests were answered with a status of 400 or above, by status. */
+    /** How many responses had a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return limiter.refusedRequests();
     }

@@ -40,12 +40,12 @@ final class TrackedConnection {
         http = connection;
     }
 
-    /** The head of a request has arrived. */
+    /** The headers of a request have arrived. */
     void requestBegun() {
         isInUse = true;
     }
 
-    /** The request has been answered. The connection may stay unused, or bring another request. */
+    /** The request has received a response. The connection may stay unused, or bring another request. */
     void requestEnded() {
         bytesBefore = bytesIn();
         haveHeadersBegun = false;
@@ -56,7 +56,7 @@ final class TrackedConnection {
         return isInUse;
     }
 
-    /** Whether the head of the next request has taken too long. Called at each tick, by one thread. */
+    /** Whether the headers of the next request have taken too long. Called at each tick, by one thread. */
     boolean areHeadersLate(long nowNanos, long timeoutNanos) {
         if (isInUse) {
             return false;

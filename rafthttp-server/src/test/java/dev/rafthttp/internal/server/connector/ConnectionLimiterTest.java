@@ -70,7 +70,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseTheOldestStrangerOfAnAddressWhenThereAreTooManyFromIt() {
+    void shouldCloseTheOldestUnauthenticatedConnectionOfAnAddressWhenThereAreTooManyFromIt() {
         Guest other = new Guest("10.0.0.2");
         List<Guest> crowd = guests(5, "10.0.0.1");
 
@@ -80,7 +80,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseTheOldestStrangerWhenThereAreTooManyFromAllAddresses() {
+    void shouldCloseTheOldestUnauthenticatedConnectionWhenThereAreTooManyFromAllAddresses() {
         List<Guest> crowd = new ArrayList<>();
         for (int i = 1; i <= 9; i++) {
             crowd.add(new Guest("10.0.0." + i));
@@ -91,7 +91,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldKeepTheConnectionsOfMembersWhateverStrangersOpen() {
+    void shouldKeepTheConnectionsOfMembersWhateverUnauthenticatedClientsOpen() {
         List<Guest> members = guests(4, "10.0.0.1");
         for (Guest each : members) {
             assertThat(limiter.admit(A, each.getEndPoint())).isTrue();
@@ -103,7 +103,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldLetAMemberInWhileStrangersHoldAllTheirConnections() {
+    void shouldLetAMemberInWhileUnauthenticatedClientsHoldAllTheirConnections() {
         guests(1000, "10.0.0.1");
 
         Guest member = new Guest("10.0.0.1");
@@ -130,7 +130,7 @@ class ConnectionLimiterTest {
     }
 
     @Test
-    void shouldCloseAConnectionWhoseFirstHeadDoesNotArriveInTime() {
+    void shouldCloseAConnectionWhoseFirstHeadersDoNotArriveInTime() {
         Guest silent = new Guest("10.0.0.1");
         Guest slow = new Guest("10.0.0.1");
         advance(9);

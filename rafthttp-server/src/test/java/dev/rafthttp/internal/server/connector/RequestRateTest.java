@@ -71,7 +71,7 @@ class RequestRateTest {
         assertThat(rate).hasToString("0 senders, an interval of 100000000 ns");
     }
 
-    /** Answers with 204, and does not handle a request for {@code /unknown}. */
+    /** Responds with 204, and does not handle a request for {@code /unknown}. */
     private static final class Responses extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
@@ -85,7 +85,7 @@ class RequestRateTest {
     }
 
     @Test
-    void shouldAnswerRequestsThatHaveWaited() throws Exception {
+    void shouldRespondToRequestsThatHaveWaited() throws Exception {
         // For this clock, all requests come at the same moment.
         AccessLimits limits = new AccessLimits(CONNECTIONS, 8, Duration.ofMinutes(1), 0, PER_SECOND);
         ConnectionLimiter limiter = new ConnectionLimiter(limits, () -> 0);

@@ -116,7 +116,7 @@ class ServerTlsTest {
                 new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
         String status = String.valueOf(in.readLine());
         for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
-            // The rest of the head.
+            // The rest of the headers.
         }
         return status;
     }
@@ -136,7 +136,7 @@ class ServerTlsTest {
         try (SSLSocket whole = client(port);
                 Socket silent = new Socket("127.0.0.1", port);
                 Socket half = new Socket("127.0.0.1", port)) {
-            // The head of a record that holds a hello of 512 bytes, and its first byte.
+            // The header of a record that holds a hello of 512 bytes, and its first byte.
             half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
             assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
             await().until(() -> deadlines.kept.size() == 3);

@@ -50,7 +50,7 @@ class HttpWriterTest {
     }
 
     @Test
-    void shouldWriteAgainOnTheSameConnectionWhenTheStoreHasAnswered() throws Exception {
+    void shouldWriteAgainOnTheSameConnectionWhenTheStoreHasResponded() throws Exception {
         try (HttpWriter writer = writer()) {
             Histogram latencies = WriteLatencies.measure(List.of(writer), TimeUnit.MILLISECONDS.toNanos(20));
 

@@ -60,10 +60,10 @@ final class Extensions {
                 Case.of(
                         "extension.full-acks-heartbeat",
                         Section.ACKNOWLEDGEMENTS,
-                        "An acknowledgement says which link heartbeat it answers, and counts all messages before that one.",
+                        "An acknowledgement says which link heartbeat it responds to, and counts all messages before that one.",
                         "20 times a message and a link heartbeat, with `full-acks`",
-                        "the answer to each link heartbeat has its number, and as many messages",
-                        Extensions::answered,
+                        "the response to each link heartbeat has its number, and as many messages",
+                        Extensions::acknowledged,
                         Need.PUSH),
                 Case.of(
                         "extension.quiet",
@@ -166,27 +166,27 @@ final class Extensions {
                     heartbeat,
                     Checks.marked(subject, MESSAGE, mark),
                     heartbeat));
-            expectAnswer(subject, feed, 2, 1, 3);
+            expectAck(subject, feed, 2, 1, 3);
             subject.takenBefore(mark);
             return "both came";
         }
     }
 
-    private static String answered(Subject subject)
+    private static String acknowledged(Subject subject)
             throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
         try (PushedFeed feed = openFull(subject, FULL_ACKS)) {
             for (int i = 1; i <= 20; i++) {
                 long mark = subject.nextMark();
                 feed.write(Frames.join(Checks.marked(subject, MESSAGE, mark), MESSAGE.linkHeartbeat()));
-                expectAnswer(subject, feed, i, 0, i);
+                expectAck(subject, feed, i, 0, i);
                 subject.takenBefore(mark);
             }
             return "each had";
         }
     }
 
-    /** Reads up to the acknowledgement that answers a link heartbeat, and checks all of its numbers. */
-    private static void expectAnswer(Subject subject, PushedFeed feed, long delivered, long refused, long heartbeat)
+    /** Reads up to the acknowledgement that responds to a link heartbeat, and checks all of its numbers. */
+    private static void expectAck(Subject subject, PushedFeed feed, long delivered, long refused, long heartbeat)
             throws IOException, BrokenRuleException {
         long end = System.nanoTime() + 2 * subject.limit(Acknowledgements.DEAD).toNanos();
         long[] numbers = new long[3];

@@ -85,7 +85,7 @@ final class OwnResponses {
                 }
             } catch (JsonParseException | IllegalStateException | DateTimeException other) {
                 throw new IOException(
-                        "answered " + response + ", which is something else: " + other.getMessage(), other);
+                        "responded with " + response + ", which is something else: " + other.getMessage(), other);
             }
             throw new BrokenRuleException(response.toString());
         };

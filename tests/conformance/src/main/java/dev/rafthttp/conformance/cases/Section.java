@@ -26,7 +26,7 @@ public enum Section {
         this.heading = heading;
     }
 
-    /** The number and the title, as on the page. */
+    /** The number and the title, as in the specification. */
     public String heading() {
         return heading;
     }

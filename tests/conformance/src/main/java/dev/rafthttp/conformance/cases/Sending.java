@@ -36,7 +36,7 @@ final class Sending {
                         Need.ETCD,
                         Need.MEMBER),
                 Case.of(
-                        "send.answered-malformed",
+                        "send.malformed-response",
                         Section.ETCD_DIALECT,
                         "A malformed version in a response is an error of that stream alone.",
                         "a response with `X-Server-Version: x` to the implementation's request for a stream",

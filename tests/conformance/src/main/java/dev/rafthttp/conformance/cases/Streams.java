@@ -135,7 +135,7 @@ final class Streams {
             newer.send(subject.pullAsOther(StreamKind.MSGAPP));
             Headers response = newer.readHeaders();
             if (response.status() != 200) {
-                throw new BrokenRuleException("the second request was answered " + response.start());
+                throw new BrokenRuleException("the second request got the response " + response.start());
             }
             older.within(subject.limit(AT_ONCE));
             expectEnd(body, subject.limit(DEAD));

@@ -18,7 +18,7 @@ final class RelayedRaft implements Raft {
     private final List<Tail> tails = new ArrayList<>();
 
     /**
-     * @param port where the relay stands for the peer
+     * @param port of the relay's member proxy for the peer
      * @param request asks, as the member, for one of the peer's streams
      */
     RelayedRaft(int port, Function<StreamKind, Request> request, Ids ids, Consumer<Taken> taken)

@@ -37,7 +37,7 @@ final class RespondingRaft implements Raft {
                 port,
                 request,
                 body -> new FrameReader(body, StreamKind.MESSAGE, ids.member(), ids.peer()),
-                message -> Taken.answered(message).ifPresent(taken));
+                message -> Taken.ofResponse(message).ifPresent(taken));
         tail.awaitAttached(START);
     }
 
@@ -78,7 +78,7 @@ final class RespondingRaft implements Raft {
         try (Feed feed = peer.take(StreamKind.MSGAPP, START)) {
             feed.write(Frames.msgApp(message));
             isOtherRemoved = true;
-            // The member applies the entry after it has answered.
+            // The member applies the entry after it has responded.
             feed.endsWithin(Duration.ofMillis(500));
         }
     }

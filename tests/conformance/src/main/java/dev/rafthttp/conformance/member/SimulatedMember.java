@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A well-behaved member at a port of its own, to which the implementation connects. It answers each request, and passes
+ * A well-behaved member at a port of its own, to which the implementation connects. It responds to each request, and passes
  * on the messages that come. One thread per connection.
  */
 public final class SimulatedMember implements AutoCloseable {
@@ -115,7 +115,7 @@ public final class SimulatedMember implements AutoCloseable {
         }
     }
 
-    /** Answers one request; false if the connection now belongs to a stream. */
+    /** Handles one request; false if the connection now belongs to a stream. */
     private boolean respond(HttpConnection connection, Headers request) throws IOException, InterruptedException {
         String path = request.path();
         if (request.method().equals("GET")) {
@@ -123,7 +123,7 @@ public final class SimulatedMember implements AutoCloseable {
                 pulled(connection, path.startsWith(PULL) ? StreamKind.MSGAPP : StreamKind.MESSAGE, request);
                 return false;
             }
-            answerGet(connection, path);
+            handleGet(connection, path);
             return true;
         }
         for (StreamKind kind : StreamKind.values()) {
@@ -151,7 +151,7 @@ public final class SimulatedMember implements AutoCloseable {
         }
     }
 
-    private void answerGet(HttpConnection connection, String path) throws IOException {
+    private void handleGet(HttpConnection connection, String path) throws IOException {
         switch (path) {
             case "/raft/probing" -> json(connection, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}");
             case "/version" ->

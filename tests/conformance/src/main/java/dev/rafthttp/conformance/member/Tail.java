@@ -91,7 +91,7 @@ final class Tail implements AutoCloseable {
         while (connection == null) {
             long left = (end - System.nanoTime()) / 1_000_000;
             if (left <= 0) {
-                throw new IOException("no " + request + " was answered within " + limit);
+                throw new IOException("no " + request + " got a response within " + limit);
             }
             wait(left);
         }

@@ -26,7 +26,7 @@ public record Taken(long mark, String value) {
     }
 
     /** From Raft's response to a message with a mark, which repeats the mark; empty if this is another message. */
-    static Optional<Taken> answered(byte[] message) {
+    static Optional<Taken> ofResponse(byte[] message) {
         long type = RaftMessage.typeOf(message);
         long mark = type == MessageType.MsgHeartbeatResp.ordinal()
                 ? ofContext(message)

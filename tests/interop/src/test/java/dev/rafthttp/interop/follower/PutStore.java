@@ -24,7 +24,7 @@ final class PutStore {
                 .addField(VALUE, bytes(ByteString.copyFromUtf8(value)))
                 .build()
                 .toByteString();
-        // The member that answers a client finds it by the ID. Without any, etcd looks for one in a header.
+        // The member that responds to a client finds it by the ID. Without any, etcd looks for one in a header.
         return fields(PUT, put)
                 .addField(ID, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build()

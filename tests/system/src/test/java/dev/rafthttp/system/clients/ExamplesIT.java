@@ -111,7 +111,7 @@ class ExamplesIT extends SidecarFixture {
             }
         };
 
-        /** @param beats after how many answers it ends, if so */
+        /** @param beats after how many responses it ends, if so */
         abstract List<String> command(URI node, Optional<String> beats) throws Exception;
 
         abstract String source();
@@ -174,20 +174,20 @@ class ExamplesIT extends SidecarFixture {
 
     @ParameterizedTest
     @EnumSource
-    void shouldBeatAndAnswer(Example example) throws Exception {
-        start("answering", example.command(nodeB, Optional.empty()));
+    void shouldBeatAndRespond(Example example) throws Exception {
+        start("responding", example.command(nodeB, Optional.empty()));
         a();
 
         ChildProcess beating = start("beating", example.command(nodeA, Optional.of(BEATS)));
 
         assertEnds(beating, 0);
-        assertThat(read(output("beating"))).contains(RESPONSE, " heartbeats answered");
+        assertThat(read(output("beating"))).contains(RESPONSE, " heartbeat responses");
     }
 
     @ParameterizedTest
     @EnumSource
     void shouldComeBackWhenItsSidecarIsKilledAndStartedAgain(Example example) throws Exception {
-        start("answering", example.command(nodeB, Optional.empty()));
+        start("responding", example.command(nodeB, Optional.empty()));
         ChildProcess killed = sidecar();
         ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitResponses("beating", 1);
@@ -207,7 +207,7 @@ class ExamplesIT extends SidecarFixture {
     @ParameterizedTest
     @EnumSource
     void shouldEndWithAStatusOfItsOwnWhenItsMemberIsRemoved(Example example) throws Exception {
-        start("answering", example.command(nodeB, Optional.empty()));
+        start("responding", example.command(nodeB, Optional.empty()));
         a();
         ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitResponses("beating", 1);

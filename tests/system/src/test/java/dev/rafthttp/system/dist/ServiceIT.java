@@ -27,7 +27,7 @@ class ServiceIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String SHARED = "source: shared objects file";
 
-    /** Stands for systemd: prints each notification with the status of the API at that moment. */
+    /** Simulates systemd: prints each notification with the status of the API at that moment. */
     private static final String SUPERVISOR = """
             import socket, sys, urllib.request
             notifications = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

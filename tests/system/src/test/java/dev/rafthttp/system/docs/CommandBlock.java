@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A fenced block of commands in a page, with what the page's source says of it.
+ * A fenced block of commands in a document, with what the document's source says of it.
  *
  * @param line of the opening fence, counted from 1
  * @param lines as they stand there, without the indentation of the fence
@@ -28,7 +28,7 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
      */
     record Directive(Key key, String value) {}
 
-    /** What a page may say of the block that follows. */
+    /** What a document may say of the block that follows. */
     enum Key {
         /** The reason why the block is not run. */
         NOT_RUN("not run"),
@@ -38,7 +38,7 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
         STOP_TERMINALS("stop all terminals"),
         /** A shell's line that makes what the reader has already. */
         BEFORE("before"),
-        /** What the output contains; of a terminal, at the end of the page. */
+        /** What the output contains; of a terminal, at the end of the document. */
         PRINTS("prints"),
         /** The block cannot be repeated, so that it is run in one shell only. */
         ONCE("once"),

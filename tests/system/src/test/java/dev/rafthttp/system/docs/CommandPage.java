@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the blocks of commands in a page of Markdown: all fenced blocks that name no language. */
+/** Finds the blocks of commands in a document of Markdown: all fenced blocks that name no language. */
 final class CommandPage {
     private static final Pattern FENCE = Pattern.compile("( *)```(.*)");
     private static final Pattern DIRECTIVE = Pattern.compile(" *<!-- ([^:]+?)(?:: (.+?))? -->");
@@ -27,9 +27,9 @@ final class CommandPage {
     }
 
     /**
-     * The blocks of a page, in order.
+     * The blocks of a document, in order.
      *
-     * @throws IllegalArgumentException if the page's source says what the runner does not understand
+     * @throws IllegalArgumentException if the document's source says what the runner does not understand
      */
     static List<CommandBlock> blocks(String name, List<String> lines) {
         CommandPage page = new CommandPage(name, lines);

@@ -26,14 +26,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs every fenced block of commands in README.md, CONTRIBUTING.md and all of docs as it is written there, or finds the reason in
- * the page's source why it is not run. {@link CommandBlock.Key} has what a page can say of a block.
+ * the document's source why it is not run. {@link CommandBlock.Key} has what a document can say of a block.
  */
 class DocumentedCommandsIT {
-    /** Of which pages, separated by commas, for their author; by default of all. */
+    /** Of which documents, separated by commas, for their author; by default of all. */
     private static final String[] ONLY = System.getProperty("page", "").split(",", -1);
 
     private static final Path CHECKOUT = Checkout.root();
-    /** What the pages name of a checkout. */
+    /** What the documents name of a checkout. */
     private static final List<String> SOURCES =
             List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
     /** Short runs: they start sooner with the first of Java's compilers alone. */
@@ -96,7 +96,7 @@ class DocumentedCommandsIT {
     @Tag("docs")
     @ParameterizedTest
     @MethodSource("pages")
-    void shouldDoWhatThePageSaysWhenItsCommandsArePasted(String page) throws Exception {
+    void shouldDoWhatTheDocumentSaysWhenItsCommandsArePasted(String page) throws Exception {
         run(page);
     }
 

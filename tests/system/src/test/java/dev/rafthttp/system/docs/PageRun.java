@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Runs the blocks of one page in order, as a reader pastes them, in a folder and on a loopback interface of the page's own. */
+/**
+ * Runs the blocks of one document in order, as a reader pastes them, in a folder and on a loopback interface of the
+ * document's own.
+ */
 final class PageRun implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
@@ -48,7 +51,7 @@ final class PageRun implements AutoCloseable {
         loopback = new Loopback();
     }
 
-    /** Runs a block; fails if it does not do what the page says. */
+    /** Runs a block; fails if it does not do what the document says. */
     void run(CommandBlock block) throws IOException {
         if (block.has(Key.STOP_TERMINALS)) {
             stopTerminals();
@@ -168,7 +171,7 @@ final class PageRun implements AutoCloseable {
         return page + ":" + block.line();
     }
 
-    /** Waits until the terminals have printed what the page says, then ends them. */
+    /** Waits until the terminals have printed what the document says, then ends them. */
     void stopTerminals() throws IOException {
         for (Map.Entry<CommandBlock, Terminal> each : terminals.entrySet()) {
             for (String expected : each.getKey().values(Key.PRINTS)) {

@@ -31,17 +31,17 @@ public final class OutOfMemoryFixture implements AutoCloseable {
     private final URI node;
 
     /**
-     * A request, and where memory runs out while it is answered.
+     * A request, and where memory runs out while it is handled.
      *
      * @param url where it is sent to
-     * @param head the request's line and headers, with plain line ends
+     * @param headers the request's line and headers, with plain line ends
      * @param method as in {@link DebuggedJvm#failAt}
      * @param status of the response when there is memory
-     * @param isLasting whether that answer lasts until the client goes
+     * @param isLasting whether that response lasts until the client goes
      * @param before sends what the response needs
      */
     public record Endpoint(
-            URI url, String head, byte[] body, String method, int status, boolean isLasting, Before before) {
+            URI url, String headers, byte[] body, String method, int status, boolean isLasting, Before before) {
 
         /** What comes before each request. */
         @FunctionalInterface
@@ -55,8 +55,8 @@ public final class OutOfMemoryFixture implements AutoCloseable {
         }
 
         /** A request to which there is one response. */
-        public static Endpoint of(URI url, String head, byte[] body, String method, int status) {
-            return new Endpoint(url, head, body, method, status, false, () -> {});
+        public static Endpoint of(URI url, String headers, byte[] body, String method, int status) {
+            return new Endpoint(url, headers, body, method, status, false, () -> {});
         }
 
         /** The same request, whose response lasts. */
@@ -66,11 +66,11 @@ public final class OutOfMemoryFixture implements AutoCloseable {
 
         /** The same request, whose response lasts, and needs something first. */
         public Endpoint after(Before what) {
-            return new Endpoint(url, head, body, method, status, true, what);
+            return new Endpoint(url, headers, body, method, status, true, what);
         }
 
         byte[] bytes() {
-            String[] lines = head.split("\n", 2);
+            String[] lines = headers.split("\n", 2);
             String more = lines.length < 2 ? "" : lines[1] + "\n";
             String length = more.contains("Transfer-Encoding") ? "" : "Content-Length: " + body.length + "\n";
             String whole = lines[0] + " HTTP/1.1\nHost: localhost\nConnection: close\n" + more + length + "\n";
@@ -82,7 +82,7 @@ public final class OutOfMemoryFixture implements AutoCloseable {
 
         @Override
         public String toString() {
-            return head.replaceFirst("(?s)\n.*", "") + " at " + method;
+            return headers.replaceFirst("(?s)\n.*", "") + " at " + method;
         }
     }
 

@@ -130,7 +130,7 @@ class OutOfMemoryIT {
                         .lasting());
     }
 
-    static Stream<Endpoint> answersToNode() {
+    static Stream<Endpoint> responsesToNode() {
         byte[] peer = "{\"urls\": [\"http://127.0.0.1:1\"]}".getBytes(StandardCharsets.UTF_8);
         byte[] all = "{\"peers\": {\"b\": {\"urls\": [\"http://127.0.0.1:1\"]}}, \"removed\": []}"
                 .getBytes(StandardCharsets.UTF_8);
@@ -164,13 +164,13 @@ class OutOfMemoryIT {
 
     static Stream<Endpoint> snapshots() {
         byte[] snapshot = snapshot(toPeer(MessageType.MsgSnap));
-        String database = "/v1/snapshots/7-1200";
+        String snapshotPath = "/v1/snapshots/7-1200";
         return Stream.of(
                 Endpoint.of(NODE, "POST /v1/snapshots" + OCTETS, snapshot, "internal.codec.DecodedSize.of", 502),
                 Endpoint.of(
                         NODE, "POST /v1/snapshots" + OCTETS, snapshot, "sidecar.snapshots.PostedSnapshot.sending", 502),
-                Endpoint.get(NODE, database, "sidecar.snapshots.OpenSnapshotData.open"),
-                Endpoint.get(NODE, database, "sidecar.snapshots.OpenSnapshotData.writeTo"),
+                Endpoint.get(NODE, snapshotPath, "sidecar.snapshots.OpenSnapshotData.open"),
+                Endpoint.get(NODE, snapshotPath, "sidecar.snapshots.OpenSnapshotData.writeTo"),
                 Endpoint.of(
                         NODE,
                         "DELETE /v1/snapshots/1-1",
@@ -180,7 +180,7 @@ class OutOfMemoryIT {
     }
 
     @ParameterizedTest
-    @MethodSource({"peerPort", "answersToNode", "messages", "snapshots"})
+    @MethodSource({"peerPort", "responsesToNode", "messages", "snapshots"})
     void shouldEndTheExchangeWhenMemoryRunsOut(Endpoint endpoint) throws Exception {
         sidecar.check(endpoint);
     }

@@ -88,14 +88,14 @@ class RelayLargeSnapshotIT {
             OutputStream out = socket.getOutputStream();
             out.write(ascii("POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
                     + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nTransfer-Encoding: chunked\r\n\r\n"));
-            byte[] head = Relays.snapshotHeader();
-            out.write(ascii(Integer.toHexString(head.length) + "\r\n"));
-            out.write(head);
+            byte[] header = Relays.snapshotHeader();
+            out.write(ascii(Integer.toHexString(header.length) + "\r\n"));
+            out.write(header);
             out.write(ascii("\r\n"));
-            byte[] database = new byte[CHUNK];
+            byte[] snapshotData = new byte[CHUNK];
             for (long sent = 0; sent < GIB; sent += CHUNK) {
                 out.write(ascii(Integer.toHexString(CHUNK) + "\r\n"));
-                out.write(database);
+                out.write(snapshotData);
                 out.write(ascii("\r\n"));
             }
             out.write(ascii("0\r\n\r\n"));

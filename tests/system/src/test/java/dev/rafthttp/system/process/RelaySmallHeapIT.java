@@ -95,14 +95,14 @@ class RelaySmallHeapIT {
         threads.shutdownNow();
     }
 
-    /** That of a post, as the relay answers what is above it. */
+    /** That of a post, as the relay refuses what is above it. */
     private int limit() throws IOException {
         Socket socket = send("/raft", Integer.MAX_VALUE, new byte[0], 0);
         Matcher response = LIMIT.matcher(reader(socket).lines().collect(Collectors.joining("\n")));
         return response.find() ? Integer.parseInt(response.group(1)) : 0;
     }
 
-    /** Sends a head and as many bytes of its body as are taken; the first bytes are the given ones. */
+    /** Sends headers and as many bytes of the body as are taken; the first bytes are the given ones. */
     private Socket send(String path, long announced, byte[] first, int bytes) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), frontend.getPort());
         sockets.add(socket);
@@ -128,7 +128,7 @@ class RelaySmallHeapIT {
         return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
     }
 
-    /** The status that a request is answered with; "closed" if its connection ends without. Fails if neither comes. */
+    /** The status of the response to a request; "closed" if its connection ends without. Fails if neither comes. */
     private static String outcome(Socket socket) throws IOException {
         try {
             String line = reader(socket).readLine();
@@ -169,16 +169,16 @@ class RelaySmallHeapIT {
     }
 
     @Test
-    void shouldEndEveryExchangeWhenTheHeapHasNoRoomForAllOfThem() throws Exception {
+    void shouldEndEveryExchangeWhenTheHeapIsTooSmallForAllOfThem() throws Exception {
         Map<String, List<Socket>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
                     .add(send("/raft", limit, beginningOf(message(MessageType.MsgHeartbeat), limit), limit - 1));
         }
         for (int i = 0; i < 30; i++) {
-            byte[] head = withLength(limit, beginningOf(message(MessageType.MsgSnap), limit));
+            byte[] header = withLength(limit, beginningOf(message(MessageType.MsgSnap), limit));
             all.computeIfAbsent("snapshot", any -> new ArrayList<>())
-                    .add(send("/raft/snapshot", limit + Long.BYTES, head, limit + Long.BYTES - 1));
+                    .add(send("/raft/snapshot", limit + Long.BYTES, header, limit + Long.BYTES - 1));
         }
         Map<String, Map<String, Long>> outcomes = new TreeMap<>();
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
@@ -188,7 +188,7 @@ class RelaySmallHeapIT {
                 try {
                     socket.getOutputStream().write(0);
                     socket.shutdownOutput();
-                } catch (IOException answered) {
+                } catch (IOException respondedEarly) {
                     // As it should be.
                 }
                 ends.add(outcome(socket));

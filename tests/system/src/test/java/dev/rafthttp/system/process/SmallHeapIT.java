@@ -82,7 +82,7 @@ class SmallHeapIT extends SidecarFixture {
         }
     }
 
-    /** Sends a head and as many bytes of its body as are taken; the first bytes are the given ones. */
+    /** Sends headers and as many bytes of the body as are taken; the first bytes are the given ones. */
     private Socket send(URI url, String path, String headers, long announced, byte[] first, int bytes)
             throws IOException {
         Socket socket = connect(url);
@@ -111,7 +111,7 @@ class SmallHeapIT extends SidecarFixture {
         }
     }
 
-    /** The status that a request is answered with; "closed" if its connection ends without. Fails if neither comes. */
+    /** The status of the response to a request; "closed" if its connection ends without. Fails if neither comes. */
     private static String outcome(Socket socket) throws IOException {
         try {
             String line = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
@@ -127,7 +127,7 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     /** The beginning of a message whose context is of so many bytes. */
-    private static byte[] messageHead(int context) {
+    private static byte[] messageHeader(int context) {
         byte[] whole = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setContext(ByteString.copyFrom(new byte[context]))
@@ -183,11 +183,11 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     @Test
-    void shouldEndEveryExchangeWhenTheHeapHasNoRoomForAllOfThem() throws Exception {
+    void shouldEndEveryExchangeWhenTheHeapIsTooSmallForAllOfThem() throws Exception {
         Map<String, List<Socket>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
-                    .add(send(peerA, "/raft", PEER_HEADERS, postLimit, messageHead(postLimit), postLimit - 1));
+                    .add(send(peerA, "/raft", PEER_HEADERS, postLimit, messageHeader(postLimit), postLimit - 1));
         }
         for (int i = 0; i < 12; i++) {
             all.computeIfAbsent("node", any -> new ArrayList<>())
@@ -205,7 +205,7 @@ class SmallHeapIT extends SidecarFixture {
                 try {
                     socket.getOutputStream().write(new byte[9]);
                     socket.shutdownOutput();
-                } catch (IOException answered) {
+                } catch (IOException respondedEarly) {
                     // As it should be.
                 }
                 ends.add(outcome(socket));

@@ -9,15 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request's head as it stood on the wire.
+ * A request's line and headers as they were on the wire.
  *
  * @param requestLine its first line
  * @param fields the others, as {@code Name: value}
  */
-record RequestHead(String requestLine, List<String> fields) {
+record ReceivedHeaders(String requestLine, List<String> fields) {
 
-    /** Reads one head; null if the connection ended before it began. */
-    static @Nullable RequestHead read(InputStream in) throws IOException {
+    /** Reads the headers of one request; null if the connection ended before they began. */
+    static @Nullable ReceivedHeaders read(InputStream in) throws IOException {
         String first = line(in);
         if (first == null) {
             return null;
@@ -25,11 +25,11 @@ record RequestHead(String requestLine, List<String> fields) {
         List<String> fields = new ArrayList<>();
         for (String field = line(in); field == null || !field.isEmpty(); field = line(in)) {
             if (field == null) {
-                throw new EOFException("the connection ended within the head of " + first);
+                throw new EOFException("the connection ended within the headers of " + first);
             }
             fields.add(field);
         }
-        return new RequestHead(first, List.copyOf(fields));
+        return new ReceivedHeaders(first, List.copyOf(fields));
     }
 
     /** Reads to the next CRLF; null if there is nothing more. */
@@ -60,7 +60,7 @@ record RequestHead(String requestLine, List<String> fields) {
                 .toList();
     }
 
-    /** Reads the body that this head announces with {@code Content-Length}. */
+    /** Reads the body that these headers announce with {@code Content-Length}. */
     byte[] readBody(InputStream in) throws IOException {
         List<String> length = all("Content-Length");
         return in.readNBytes(length.isEmpty() ? 0 : Integer.parseInt(length.get(0)));
