@@ -1,5 +1,6 @@
 package dev.rafthttp.bench;
 
+import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.bench.compare.Comparison;
 import dev.rafthttp.bench.compare.Contender;
@@ -92,10 +93,7 @@ final class Compare implements Callable<Integer> {
     @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
     private boolean quick;
 
-    private final Path module = Checkout.resolve("tests/bench");
-
-    /** The captured stream, as the peers in Go read it. */
-    private final Path messages = module.resolve("target/replay.bin");
+    
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -103,13 +101,12 @@ final class Compare implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         List<Scenario> scenarios = scenarios();
         checkPeers();
-        List<Program> programs = programs(scenarios);
+        Runner runner = new Runner(javaOptions, rounds, capture, quick, spec.commandLine().getErr());
+List<Program> programs = runner.programs(scenarios, peers, before);
         List<String> names = programs.stream().map(Program::name).toList();
-        if (scenarios.stream().anyMatch(Scenario::isReplay)) {
-            new Capture(capture).write(messages);
-        }
+        
         estimate(scenarios, programs);
-        out.printf("%s; %s%n%n", machine(programs), command());
+        out.printf("%s; %s%n%n", runner.machine(programs), command());
         out.println(Comparison.header(names));
         out.flush();
         Map<Target.Verdict, Integer> verdicts = new EnumMap<>(Target.Verdict.class);
@@ -119,13 +116,7 @@ final class Compare implements Callable<Integer> {
                 spec.commandLine().getErr().println(scenario + " is skipped: " + obstacle.get());
                 continue;
             }
-            Comparison comparison = new Comparison(scenario, names);
-            List<Contender> contenders = Contender.of(scenario, programs);
-            if (inShort) {
-                runInShort(scenario, contenders, comparison);
-            } else {
-                run(scenario, contenders, comparison);
-            }
+            Comparison comparison = inShort ? runner.runInShort(scenario, programs) : runner.run(scenario, programs);
             out.print(comparison.rows());
             out.flush();
             comparison.verdicts().forEach((verdict, count) -> verdicts.merge(verdict, count, Integer::sum));
@@ -158,61 +149,6 @@ final class Compare implements Callable<Integer> {
         }
     }
 
-    private void run(Scenario scenario, List<Contender> contenders, Comparison comparison)
-            throws IOException, InterruptedException {
-        PrintWriter err = spec.commandLine().getErr();
-        for (int round = 0; round < scenario.rounds(rounds); round++) {
-            for (Contender contender : contenders) {
-                List<String> arguments = new ArrayList<>(scenario.arguments(quick));
-                arguments.addAll(options(scenario, contender));
-                List<String> lines = contender.program().run(arguments, errors(scenario, contender), err::println);
-                comparison.add(contender.program().name(), contender.carrier(), lines);
-            }
-        }
-    }
-
-    /** Runs the rounds. All processes live until the last round has ended, and only one of them works at a time. */
-    private void runInShort(Scenario scenario, List<Contender> contenders, Comparison comparison)
-            throws IOException, InterruptedException {
-        PrintWriter err = spec.commandLine().getErr();
-        List<WarmProgram> warm = new ArrayList<>();
-        try {
-            for (Contender contender : contenders) {
-                List<String> arguments = new ArrayList<>(scenario.shortArguments(quick));
-                arguments.addAll(options(scenario, contender));
-                arguments.addAll(List.of("--on-demand", "--runs", String.valueOf(rounds + 1)));
-                warm.add(contender.program().warm(arguments, errors(scenario, contender)));
-            }
-            for (int round = 0; round < rounds; round++) {
-                for (int i = 0; i < warm.size(); i++) {
-                    Contender contender = contenders.get(i);
-                    List<String> lines = warm.get(i)
-                            .run(line -> err.println(contender.program().name() + ": " + line));
-                    comparison.add(contender.program().name(), contender.carrier(), lines);
-                }
-            }
-        } finally {
-            for (WarmProgram each : warm) {
-                each.close();
-            }
-        }
-    }
-
-    private List<String> options(Scenario scenario, Contender contender) {
-        List<String> options = new ArrayList<>(contender.options());
-        if (scenario.isReplay() && contender.program().isGo()) {
-            options.add("--messages=" + messages);
-        } else if (scenario.isReplay() && capture != null) {
-            options.add("--capture=" + capture);
-        }
-        return options;
-    }
-
-    private File errors(Scenario scenario, Contender contender) {
-        return module.resolve("target/compare-" + scenario + "-" + contender + ".err")
-                .toFile();
-    }
-
     /** Prints how long the whole comparison will take, before it begins. */
     private void estimate(List<Scenario> scenarios, List<Program> programs) {
         PrintWriter err = spec.commandLine().getErr();
@@ -232,72 +168,9 @@ final class Compare implements Callable<Integer> {
         err.println(Lines.format("in all about %.0f min", Math.ceil(total / 60.0)));
     }
 
-    /** The programs that are installed; this project's is the first. */
-    private List<Program> programs(List<Scenario> scenarios) throws IOException, InterruptedException {
-        boolean sidecars = scenarios.stream().anyMatch(Scenario::isForSidecars);
-        if (sidecars) {
-            new Build(Checkout.root()).makeSidecar();
-        }
-        String ours = System.getProperty("java.class.path");
-        List<Program> programs = new ArrayList<>();
-        programs.add(new Program(Carrier.RAFTHTTP.toString(), java(ours)));
-        if (before != null) {
-            Build build = new Build(before.toAbsolutePath().normalize());
-            build.makeBench();
-            if (sidecars) {
-                build.makeSidecar();
-            }
-            programs.add(new Program(Comparison.BEFORE, java(build.classPath())));
-        }
-        for (String peer : peers) {
-            Optional<GoPeer> go = GoPeer.find(peer);
-            if (go.isPresent()) {
-                addGo(go.get(), programs);
-            } else {
-                programs.add(new Program(peer, java(ours)));
-            }
-        }
-        return programs;
-    }
-
-    private void addGo(GoPeer go, List<Program> programs) throws IOException, InterruptedException {
-        Optional<String> obstacle = go.obstacle(module);
-        if (obstacle.isPresent()) {
-            spec.commandLine().getErr().println(go + " is skipped: " + obstacle.get());
-        } else {
-            programs.add(new Program(go.toString(), List.of(go.program(module).toString())));
-        }
-    }
-
-    private List<String> java(String classPath) {
-        List<String> command = new ArrayList<>();
-        command.add(Jvm.JAVA.toString());
-        command.addAll(javaOptions);
-        command.addAll(List.of("-cp", classPath, Main.class.getName()));
-        return command;
-    }
-
     private String command() {
         return "`bin/rafthttp-bench "
                 + String.join(" ", spec.root().commandLine().getParseResult().originalArgs()) + "`";
     }
 
-    private String machine(List<Program> programs) throws IOException, InterruptedException {
-        StringBuilder peers = new StringBuilder();
-        for (Program program : programs) {
-            Optional<GoPeer> go = GoPeer.find(program.name());
-            if (go.isPresent()) {
-                peers.append(", ").append(go.get().description(module));
-            }
-        }
-        return Lines.format(
-                "%s, %d cores, %s %s, Java %s with %s%s",
-                LocalDate.now(ZoneOffset.UTC),
-                Runtime.getRuntime().availableProcessors(),
-                System.getProperty("os.name"),
-                System.getProperty("os.version"),
-                System.getProperty("java.version"),
-                String.join(" ", javaOptions),
-                peers);
-    }
 }

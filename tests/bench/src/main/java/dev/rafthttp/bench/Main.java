@@ -18,7 +18,8 @@ import picocli.CommandLine.Command;
             Soak.class,
             Writes.class,
             Codecs.class,
-            Compare.class
+            Compare.class,
+Report.class
         },
         mixinStandardHelpOptions = true)
 final class Main {

@@ -1,5 +1,6 @@
 package dev.rafthttp.bench;
 
+import dev.rafthttp.bench.writes.WriteRuns;
 import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.writes.Sample;
@@ -20,8 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures what users of a replicated store see of the transport between its members. All stores live until the last round
- * has ended, and only one of them is written to at a time.
+ * Measures what users of a replicated store see of the transport between its members.
  */
 @Command(
         name = "writes",
@@ -66,63 +66,19 @@ final class Writes implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
-        if (kinds.contains(StoreKind.GO_SIDECAR)) {
-            new Build(Checkout.root()).makeSidecar();
-        }
-        Map<StoreKind, Store> stores = new EnumMap<>(StoreKind.class);
-        try {
-            for (StoreKind kind : kinds) {
-                Store store = kind.open(size);
-                stores.put(kind, store);
-                if (warmUpSeconds > 0) {
-                    store.measure(
-                            writers.stream().mapToInt(Integer::intValue).max().orElseThrow(), warmUpSeconds);
-                }
-            }
-            print(measure(stores));
-        } finally {
-            stores.values().forEach(Store::close);
-        }
-        return 0;
+        print(new WriteRuns(writers, size, seconds, rounds, warmUpSeconds).measure(kinds, spec.commandLine().getErr()));
+return 0;
     }
 
-    /** A row of the table. */
-    private record Case(int writers, StoreKind kind) {}
+    
 
-    private Map<Case, List<Sample>> measure(Map<StoreKind, Store> stores) throws IOException, InterruptedException {
-        PrintWriter err = spec.commandLine().getErr();
-        Map<Case, List<Sample>> samples = new LinkedHashMap<>();
-        for (int round = 0; round < rounds; round++) {
-            for (int number : writers) {
-                for (Map.Entry<StoreKind, Store> store : stores.entrySet()) {
-                    Case row = new Case(number, store.getKey());
-                    Sample sample = store.getValue().measure(number, seconds);
-                    samples.computeIfAbsent(row, first -> new ArrayList<>()).add(sample);
-                    err.println(line(row, sample));
-                    err.flush();
-                }
-            }
-        }
-        return samples;
-    }
-
-    private void print(Map<Case, List<Sample>> samples) {
+    private void print(Map<WriteRuns.Case, Sample> medians) {
         PrintWriter out = spec.commandLine().getOut();
         out.println("| writers | store | writes/s | p50 ms | p99 ms | CPU µs per write | of them the sidecars' |");
         out.println("|---|---|---|---|---|---|---|");
-        samples.forEach((row, all) -> out.println(line(row, Sample.median(all))));
+        medians.forEach((row, sample) -> out.println(row.line(sample)));
         out.flush();
     }
 
-    private static String line(Case row, Sample sample) {
-        return Lines.format(
-                "| %d | %s | %,.0f | %.2f | %.2f | %.0f | %.0f |",
-                row.writers(),
-                row.kind().title(),
-                sample.writesASecond(),
-                sample.p50Micros() / 1e3,
-                sample.p99Micros() / 1e3,
-                sample.cpuMicros(),
-                sample.sidecarsMicros());
-    }
+    
 }

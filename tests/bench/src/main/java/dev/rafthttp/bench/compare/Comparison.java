@@ -1,5 +1,6 @@
 package dev.rafthttp.bench.compare;
 
+import java.util.Set;
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Metric;
@@ -17,7 +18,10 @@ public final class Comparison {
     /** The column of another build of this project. */
     public static final String BEFORE = "before";
 
-    private final Scenario scenario;
+    /** What not every command, build and system measures. */
+private static final Set<Metric> OPTIONAL = Set.of(Metric.WIRE, Metric.RESIDENT, Metric.SIDECAR_RESIDENT);
+
+private final Scenario scenario;
     private final List<String> programs;
 
     /** For each program and number, the median of each round. */
@@ -62,14 +66,15 @@ public final class Comparison {
      */
     public void add(String program, Carrier carrier, List<String> lines) {
         List<Metric> needed = Row.metrics(scenario, carrier);
-        for (Metric metric : EnumSet.of(Metric.WIRE, needed.toArray(Metric[]::new))) {
+        Set<Metric> metrics = EnumSet.copyOf(OPTIONAL);
+metrics.addAll(needed);
+for (Metric metric : metrics) {
             List<Double> values = lines.stream()
                     .map(metric::in)
                     .filter(value -> value.isPresent())
                     .map(value -> value.getAsDouble())
                     .toList();
-            if (values.isEmpty() && metric == Metric.WIRE) {
-                // Not every command, build and system counts them.
+            if (values.isEmpty() && OPTIONAL.contains(metric)) {
                 continue;
             }
             if (values.isEmpty()) {
@@ -96,7 +101,12 @@ public final class Comparison {
         return Map.copyOf(verdicts);
     }
 
-    private String row(Row row) {
+    /** The median of a program's rounds. Empty if it has not taken part, or has not measured that. */
+    public OptionalDouble median(String program, Carrier carrier, Metric metric) {
+        return medianOf(rounds.getOrDefault(new Source(program, carrier), Map.of()).getOrDefault(metric, List.of()));
+    }
+
+private String row(Row row) {
         StringBuilder cells = new StringBuilder("| " + row.title() + " | ");
         cells.append(number(medianOf(values(programs.get(0), row)))).append(" |");
         for (String other : programs.subList(1, programs.size())) {

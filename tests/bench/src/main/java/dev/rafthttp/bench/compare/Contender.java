@@ -31,7 +31,7 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
                 if (scenario.isForSidecars()) {
                     contenders.add(of(scenario, program, Carrier.SIDECAR));
                 }
-            } else if (scenario.takes(program.name())) {
+            } else if (!program.isBuild() && scenario.takes(program.name())) {
                 List<String> options = program.isGo()
                         ? List.of()
                         : Variant.find(program.name())

@@ -119,10 +119,7 @@ public enum Scenario {
         return this == PACED;
     }
 
-    /**
-     * Whether another program takes part. gRPC does not take part at a low rate, because no target needs its numbers
-     * there.
-     */
+    /** Whether another program takes part. */
     boolean takes(String peer) {
         if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
             return this == THROUGHPUT_128 || this == THROUGHPUT_1M;
@@ -131,9 +128,9 @@ public enum Scenario {
             return isCompressed();
         }
         if (isCompressed()) {
-            return isReplay() && GoPeer.find(peer).isPresent();
+            return this == REPLAY || (this == REPLAY_100MBIT && GoPeer.find(peer).isPresent());
         }
-        return !isOursAlone() && !(this == PACED && peer.equals(Carrier.GRPC.toString()));
+        return !isOursAlone();
     }
 
     /**

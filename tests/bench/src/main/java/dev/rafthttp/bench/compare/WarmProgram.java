@@ -1,5 +1,6 @@
 package dev.rafthttp.bench.compare;
 
+import dev.rafthttp.bench.measure.ResidentMemory;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
@@ -51,14 +52,15 @@ public final class WarmProgram implements AutoCloseable {
      * Tells it to make a run, and waits for the end of the run.
      *
      * @param shown is given each line as it comes
-     * @return the lines it printed
+     * @return the lines it printed, and those of {@link ResidentMemory}
      * @throws IOException if it ends before it is ready for the next
      */
     public List<String> run(Consumer<String> shown) throws IOException, InterruptedException {
         input.write('\n');
         input.flush();
         List<String> lines = untilReady();
-        lines.forEach(shown);
+        lines.addAll(ResidentMemory.lines(process.process().toHandle()));
+lines.forEach(shown);
         return lines;
     }
 

@@ -1,0 +1,159 @@
+package dev.rafthttp.bench;
+
+import java.util.Objects;
+import static dev.rafthttp.bench.report.Chart.Better.HIGHER;
+import static dev.rafthttp.bench.report.Chart.Better.LOWER;
+
+import dev.rafthttp.bench.compare.Comparison;
+import dev.rafthttp.bench.compare.Program;
+import dev.rafthttp.bench.compare.Runner;
+import dev.rafthttp.bench.compare.Scenario;
+import dev.rafthttp.bench.compare.SlowLink;
+import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.measure.Metric;
+import dev.rafthttp.bench.report.Chart;
+import dev.rafthttp.bench.report.Chart.Bar;
+import dev.rafthttp.bench.report.Page;
+import dev.rafthttp.bench.writes.Sample;
+import dev.rafthttp.bench.writes.StoreKind;
+import dev.rafthttp.bench.writes.WriteRuns;
+import dev.rafthttp.testkit.Checkout;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Measures everything that the benchmark page shows, in one run, and writes that page. */
+@Command(
+        name = "report",
+        description = "measures for about 15 minutes, and writes docs/design/benchmarks.md with its charts",
+        mixinStandardHelpOptions = true)
+final class Report implements Callable<Integer> {
+    private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
+    private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
+
+    /** A JVM fills the heap that it is given, so memory is measured with a heap that fits the load. */
+    private static final List<String> SMALL_HEAP = List.of("-Xmx64m", "-XX:+UseSerialGC");
+
+    private static final int WRITERS = 64;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(names = "--rounds", description = "how often each runs (default ${DEFAULT-VALUE})")
+    private int rounds = 5;
+
+    @Option(names = "--out", paramLabel = "DIR", description = "the root of the documentation (default docs)")
+    private Path docs = Checkout.resolve("docs");
+
+    @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
+    private boolean quick;
+
+    private final List<Chart> charts = new ArrayList<>();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
+        PrintWriter err = spec.commandLine().getErr();
+        Optional<String> obstacle = SlowLink.obstacle();
+        if (obstacle.isPresent()) {
+            err.println("the link of 100 Mbit/s cannot be made: " + obstacle.get());
+            return 1;
+        }
+        String commit = dev.rafthttp.testkit.Command.of("git", "describe", "--always", "--dirty")
+                .in(Checkout.root())
+                .check()
+                .strip();
+        Runner runner = new Runner(LARGE_HEAP, rounds, null, quick, err);
+        List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS, null);
+        measureTransports(runner, programs);
+        measureMemory(new Runner(SMALL_HEAP, 1, null, quick, err));
+        measureStores(err);
+
+        String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". Medians of " + rounds + " rounds."
+                + (quick ? " **Run with `--quick`: the numbers mean nothing.**" : "");
+        String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md"));
+        new Page(template, run, charts).write(docs);
+        return 0;
+    }
+
+    private void measureTransports(Runner runner, List<Program> programs) throws IOException, InterruptedException {
+        Comparison small = runner.runInShort(Scenario.THROUGHPUT_128, programs);
+        add("small", "Messages per second, 128 B entries", HIGHER, bars(small, Metric.MESSAGES, "rafthttp"));
+        add("small-cpu", "CPU per message at full speed, µs", LOWER, bars(small, Metric.CPU, "rafthttp"));
+        Comparison large = runner.runInShort(Scenario.THROUGHPUT_1M, programs);
+        add("large", "MB per second, 1 MiB entries", HIGHER, bars(large, Metric.MEGABYTES, "rafthttp"));
+        Comparison paced = runner.runInShort(Scenario.PACED, programs);
+        add("p50", "Median latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P50, "rafthttp"));
+        add("p99", "p99 latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P99, "rafthttp"));
+        add("paced-cpu", "CPU per message at 2,000 messages/s, µs", LOWER, bars(paced, Metric.CPU, "rafthttp"));
+        Comparison mixed = runner.runInShort(Scenario.MIXED, programs);
+        add("heartbeat", "p99 latency of heartbeats under load, µs", LOWER, bars(mixed, Metric.P99, "rafthttp"));
+        String zstd = "rafthttp with zstd";
+        Comparison replay = runner.runInShort(Scenario.REPLAY, programs);
+        add("wire", "IP bytes per message, Kubernetes traffic", LOWER, bars(replay, Metric.WIRE, zstd));
+        add("wire-cpu", "CPU per message, Kubernetes traffic, µs", LOWER, bars(replay, Metric.CPU, zstd));
+        Comparison slow = runner.runInShort(Scenario.REPLAY_100MBIT, programs);
+        add("slow-link", "Messages per second at 100 Mbit/s", HIGHER, bars(slow, Metric.MESSAGES, zstd));
+    }
+
+    private void measureMemory(Runner runner) throws IOException, InterruptedException {
+        Comparison paced = runner.runInShort(Scenario.PACED, runner.programs(List.of(Scenario.PACED), PEERS, null));
+        List<Bar> bars = new ArrayList<>();
+        paced.median("rafthttp", Carrier.RAFTHTTP, Metric.RESIDENT)
+                .ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));
+        paced.median("rafthttp", Carrier.SIDECAR, Metric.SIDECAR_RESIDENT)
+                .ifPresent(value -> bars.add(new Bar("one sidecar", true, value)));
+        bars.addAll(otherBars(paced, Metric.RESIDENT));
+        add("memory", "Peak resident memory, MiB", LOWER, bars);
+    }
+
+    private void measureStores(PrintWriter progress) throws IOException, InterruptedException {
+        WriteRuns runs = new WriteRuns(List.of(WRITERS), 128, quick ? 1 : 3, rounds, quick ? 0 : 15);
+        Map<WriteRuns.Case, Sample> java = runs.measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), progress);
+        add("store-java", "Writes per second, MicroRaft store", HIGHER, List.of(
+                new Bar("rafthttp", true, rate(java, StoreKind.MICRORAFT)),
+                new Bar("gRPC", false, rate(java, StoreKind.MICRORAFT_GRPC))));
+        Map<WriteRuns.Case, Sample> go = runs.measure(List.of(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD, StoreKind.GO_POST), progress);
+        add("store-go", "Writes per second, Go store", HIGHER, List.of(
+                new Bar("sidecars", true, rate(go, StoreKind.GO_SIDECAR)),
+                new Bar("etcd", false, rate(go, StoreKind.GO_ETCD)),
+                new Bar("one POST per message", false, rate(go, StoreKind.GO_POST))));
+    }
+
+    private static double rate(Map<WriteRuns.Case, Sample> medians, StoreKind kind) {
+        return Objects.requireNonNull(medians.get(new WriteRuns.Case(WRITERS, kind))).writesASecond();
+    }
+
+    private void add(String id, String title, Chart.Better better, List<Bar> bars) {
+        charts.add(new Chart(id, title, better, bars));
+    }
+
+    /** A bar for each program that has taken part. */
+    private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
+        List<Bar> bars = new ArrayList<>();
+        comparison.median("rafthttp", Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar(ourLabel, true, value)));
+        comparison.median("no-compression", Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));
+        comparison.median("rafthttp", Carrier.SIDECAR, metric).ifPresent(value -> bars.add(new Bar("two sidecars", true, value)));
+        bars.addAll(otherBars(comparison, metric));
+        return bars;
+    }
+
+    private static List<Bar> otherBars(Comparison comparison, Metric metric) {
+        List<Bar> bars = new ArrayList<>();
+        for (Map.Entry<String, String> label : List.of(
+                Map.entry("go", "etcd"), Map.entry("go-3.4", "etcd 3.4"), Map.entry("grpc", "gRPC"), Map.entry("tcp", "bare TCP"))) {
+            comparison.median(label.getKey(), Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar(label.getValue(), false, value)));
+        }
+        return bars;
+    }
+}

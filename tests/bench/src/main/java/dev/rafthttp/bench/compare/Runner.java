@@ -1,0 +1,167 @@
+package dev.rafthttp.bench.compare;
+
+import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.load.Capture;
+import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Jvm;
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the programs that are compared, and runs a scenario with each in turn.
+ *
+ * @param javaOptions of each Java program
+ * @param capture the stream to replay; null for the one that the benchmarks contain
+ * @param quick whether each run takes only a moment, and measures nothing
+ * @param progress gets each line of each program
+ */
+public record Runner(
+        List<String> javaOptions, int rounds, @Nullable Path capture, boolean quick, PrintWriter progress) {
+    private static final String MAIN = "dev.rafthttp.bench.Main";
+    private static final Path MODULE = Checkout.resolve("tests/bench");
+
+    /** The captured stream, as the peers in Go read it. */
+    private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
+
+    /**
+     * Builds the programs. This project's is the first. A peer in Go that cannot be built here is left out.
+     *
+     * @param before another checkout that takes part; null for none
+     */
+    public List<Program> programs(List<Scenario> scenarios, List<String> peers, @Nullable Path before)
+            throws IOException, InterruptedException {
+        if (scenarios.stream().anyMatch(Scenario::isReplay)) {
+            new Capture(capture).write(MESSAGES);
+        }
+        boolean sidecars = scenarios.stream().anyMatch(Scenario::isForSidecars);
+        if (sidecars) {
+            new Build(Checkout.root()).makeSidecar();
+        }
+        String ours = System.getProperty("java.class.path");
+        List<Program> programs = new ArrayList<>();
+        programs.add(new Program(Carrier.RAFTHTTP.toString(), java(ours)));
+        if (before != null) {
+            Build build = new Build(before.toAbsolutePath().normalize());
+            build.makeBench();
+            if (sidecars) {
+                build.makeSidecar();
+            }
+            programs.add(new Program(Comparison.BEFORE, java(build.classPath())));
+        }
+        for (String peer : peers) {
+            Optional<GoPeer> go = GoPeer.find(peer);
+            if (go.isPresent()) {
+                addGo(go.get(), programs);
+            } else {
+                programs.add(new Program(peer, java(ours)));
+            }
+        }
+        return programs;
+    }
+
+    /** Runs the rounds, each run in a new process. */
+    public Comparison run(Scenario scenario, List<Program> programs)
+            throws IOException, InterruptedException {
+        List<Contender> contenders = Contender.of(scenario, programs);
+        Comparison comparison = new Comparison(scenario, programs.stream().map(Program::name).toList());
+        for (int round = 0; round < scenario.rounds(rounds); round++) {
+            for (Contender contender : contenders) {
+                List<String> arguments = new ArrayList<>(scenario.arguments(quick));
+                arguments.addAll(options(scenario, contender));
+                List<String> lines = contender.program().run(arguments, errors(scenario, contender), progress::println);
+                comparison.add(contender.program().name(), contender.carrier(), lines);
+            }
+        }
+        return comparison;
+    }
+
+    /** Runs the rounds. All processes live until the last round has ended, and only one of them works at a time. */
+    public Comparison runInShort(Scenario scenario, List<Program> programs)
+            throws IOException, InterruptedException {
+        List<Contender> contenders = Contender.of(scenario, programs);
+        Comparison comparison = new Comparison(scenario, programs.stream().map(Program::name).toList());
+        List<WarmProgram> warm = new ArrayList<>();
+        try {
+            for (Contender contender : contenders) {
+                List<String> arguments = new ArrayList<>(scenario.shortArguments(quick));
+                arguments.addAll(options(scenario, contender));
+                arguments.addAll(List.of("--on-demand", "--runs", String.valueOf(rounds + 1)));
+                warm.add(contender.program().warm(arguments, errors(scenario, contender)));
+            }
+            for (int round = 0; round < rounds; round++) {
+                for (int i = 0; i < warm.size(); i++) {
+                    Contender contender = contenders.get(i);
+                    List<String> lines = warm.get(i)
+                            .run(line -> progress.println(contender.program().name() + ": " + line));
+                    comparison.add(contender.program().name(), contender.carrier(), lines);
+                }
+            }
+        } finally {
+            for (WarmProgram each : warm) {
+                each.close();
+            }
+        }
+        return comparison;
+    }
+
+    /** The date, the machine and the versions, in one line. */
+    public String machine(List<Program> programs) throws IOException, InterruptedException {
+        StringBuilder peers = new StringBuilder();
+        for (Program program : programs) {
+            Optional<GoPeer> go = GoPeer.find(program.name());
+            if (go.isPresent()) {
+                peers.append(", ").append(go.get().description(MODULE));
+            }
+        }
+        return Lines.format(
+                "%s, %d cores, %s %s, Java %s with %s%s",
+                LocalDate.now(ZoneOffset.UTC),
+                Runtime.getRuntime().availableProcessors(),
+                System.getProperty("os.name"),
+                System.getProperty("os.version"),
+                System.getProperty("java.version"),
+                String.join(" ", javaOptions),
+                peers);
+    }
+    private List<String> options(Scenario scenario, Contender contender) {
+        List<String> options = new ArrayList<>(contender.options());
+        if (scenario.isReplay() && contender.program().isGo()) {
+            options.add("--messages=" + MESSAGES);
+        } else if (scenario.isReplay() && capture != null) {
+            options.add("--capture=" + capture);
+        }
+        return options;
+    }
+
+    private static File errors(Scenario scenario, Contender contender) {
+        return MODULE.resolve("target/compare-" + scenario + "-" + contender + ".err")
+                .toFile();
+    }
+
+    private void addGo(GoPeer go, List<Program> programs) throws IOException, InterruptedException {
+        Optional<String> obstacle = go.obstacle(MODULE);
+        if (obstacle.isPresent()) {
+            progress.println(go + " is skipped: " + obstacle.get());
+        } else {
+            programs.add(new Program(go.toString(), List.of(go.program(MODULE).toString())));
+        }
+    }
+
+    private List<String> java(String classPath) {
+        List<String> command = new ArrayList<>();
+        command.add(Jvm.JAVA.toString());
+        command.addAll(javaOptions);
+        command.addAll(List.of("-cp", classPath, MAIN));
+        return command;
+    }
+
+}

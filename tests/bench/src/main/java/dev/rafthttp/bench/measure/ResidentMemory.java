@@ -1,0 +1,34 @@
+package dev.rafthttp.bench.measure;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads the peak resident memory of a program from the kernel, so that it means the same in Java and Go. Only on Linux. */
+public final class ResidentMemory {
+    private static final Pattern PEAK = Pattern.compile("(?m)^VmHWM:\\s*(\\d+) kB$");
+
+    private ResidentMemory() {}
+
+    /** {@code resident N MiB}, and {@code sidecar resident N MiB} for each child. Empty where nothing is counted. */
+    public static List<String> lines(ProcessHandle program) throws IOException {
+        List<String> lines = new ArrayList<>();
+        add("resident", program, lines);
+        for (ProcessHandle child : program.children().toList()) {
+            add("sidecar resident", child, lines);
+        }
+        return lines;
+    }
+
+    private static void add(String label, ProcessHandle process, List<String> lines) throws IOException {
+        Path status = Path.of("/proc", String.valueOf(process.pid()), "status");
+        Matcher peak = PEAK.matcher(Files.exists(status) ? Files.readString(status) : "");
+        if (peak.find()) {
+            lines.add(Lines.format("%s %.1f MiB", label, Long.parseLong(peak.group(1)) / 1024.0));
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package dev.rafthttp.bench.report;
+
+import dev.rafthttp.bench.measure.Lines;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * One measurement of several transports, as a horizontal bar chart whose axis starts at zero.
+ *
+ * @param id names its file, and its placeholder in the page
+ * @param title what is measured, with the unit
+ */
+public record Chart(String id, String title, Better better, List<Bar> bars) {
+    /** Smaller differences do not repeat from run to run. */
+    private static final double NOISE = 1.1;
+
+    private static final int WIDTH = 720;
+    private static final int LABEL_WIDTH = 230;
+    private static final int LONGEST_BAR = 400;
+    private static final int TOP = 52;
+    private static final int ROW = 24;
+
+    /** Which way a measurement improves. */
+    public enum Better {
+        HIGHER,
+        LOWER
+    }
+
+    /** @param isOurs whether it is a form of this project */
+    public record Bar(String label, boolean isOurs, double value) {
+        String number() {
+            return Lines.format(value < 10 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value);
+        }
+    }
+
+    /** The same numbers as the picture, for readers without pictures. */
+    String altText() {
+        return title + ": " + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));
+    }
+
+    /** A table row for each of our bars that the best other transport beats by more than the noise. */
+    List<String> losses() {
+        Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
+        Optional<Bar> rival = bars.stream()
+                .filter(bar -> !bar.isOurs())
+                .max(better == Better.HIGHER ? byValue : byValue.reversed());
+        return rival.stream()
+                .flatMap(best -> bars.stream()
+                        .filter(bar -> bar.isOurs() && isBehind(bar, best))
+                        .map(bar -> Lines.format(
+                                "| %s | %s: %s | %s: %s | %.2f × |",
+                                title, bar.label(), bar.number(), best.label(), best.number(), bar.value() / best.value())))
+                .toList();
+    }
+
+    private boolean isBehind(Bar bar, Bar other) {
+        return better == Better.HIGHER ? other.value() > bar.value() * NOISE : bar.value() > other.value() * NOISE;
+    }
+
+    /** It has a white background, so that it can be read on a dark page too. */
+    String svg() {
+        double largest = bars.stream().mapToDouble(Bar::value).max().orElseThrow();
+        StringBuilder svg = new StringBuilder(Lines.format(
+                """
+                <svg xmlns="http://www.w3.org/2000/svg" width="%1$d" height="%2$d" viewBox="0 0 %1$d %2$d" \
+                font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#212121">
+                <rect width="100%%" height="100%%" fill="#fff"/>
+                <text x="8" y="20" font-size="15" font-weight="bold">%3$s</text>
+                <text x="8" y="38" fill="#616161">%4$s is better</text>
+                """,
+                WIDTH, TOP + ROW * bars.size() + 4, title, better == Better.HIGHER ? "Higher" : "Lower"));
+        int y = TOP;
+        for (Bar bar : bars) {
+            long length = Math.max(1, Math.round(LONGEST_BAR * bar.value() / largest));
+            svg.append(Lines.format(
+                    """
+                    <text x="%d" y="%d" text-anchor="end">%s</text>
+                    <rect x="%d" y="%d" width="%d" height="18" fill="%s"/>
+                    <text x="%d" y="%d">%s</text>
+                    """,
+                    LABEL_WIDTH - 8, y + 14, bar.label(),
+                    LABEL_WIDTH, y, length, bar.isOurs() ? "#3f51b5" : "#b0bec5",
+                    LABEL_WIDTH + length + 6, y + 14, bar.number()));
+            y += ROW;
+        }
+        return svg.append("</svg>\n").toString();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.rafthttp.bench.report;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Fills the template of the benchmark page. Its placeholders are <code>{{ID}}</code> for each chart, <code>{{run}}</code> and
+ * <code>{{losses}}</code>.
+ *
+ * @param run the command, the commit and the machine
+ */
+public record Page(String template, String run, List<Chart> charts) {
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{([\\w-]+)}}");
+
+    /**
+     * Writes {@code design/benchmarks.md} and {@code images/bench-ID.svg} below a directory.
+     *
+     * @throws IllegalStateException if the template names a chart that is missing
+     */
+    public void write(Path docs) throws IOException {
+        Map<String, String> values = new HashMap<>();
+        values.put("run", run);
+        values.put("losses", charts.stream().flatMap(chart -> chart.losses().stream()).collect(Collectors.joining("\n")));
+        charts.forEach(chart -> values.put(chart.id(), "![" + chart.altText() + "](../" + file(chart) + ")"));
+        String text = PLACEHOLDER.matcher(template).replaceAll(found -> {
+            String value = values.get(found.group(1));
+            if (value == null) {
+                throw new IllegalStateException("the template has " + found.group() + ", which was not measured");
+            }
+            return Matcher.quoteReplacement(value);
+        });
+        Files.writeString(Files.createDirectories(docs.resolve("design")).resolve("benchmarks.md"), text);
+        Files.createDirectories(docs.resolve("images"));
+        for (Chart chart : charts) {
+            Files.writeString(docs.resolve(file(chart)), chart.svg());
+        }
+    }
+
+    private static String file(Chart chart) {
+        return "images/bench-" + chart.id() + ".svg";
+    }
+}
