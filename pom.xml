@@ -1,7 +1,8 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>dev.rafthttp</groupId>
@@ -9,11 +10,24 @@
   <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>rafthttp</name>
-  <description>A Raft peer transport over HTTP for the JVM that speaks etcd's wire.</description>
+  <description>A Raft peer transport over HTTP for the JVM that speaks etcd's wire format.</description>
+
+  <!-- Only the owner of the published project knows these three; .ci/release takes them as options. -->
+  <url>${release.url}</url>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+    <url>${release.url}</url>
+    <connection>scm:git:${release.url}</connection>
+  </scm>
+  <developers>
+    <developer>
+      <name>${release.developer}</name>
+    </developer>
+  </developers>
 
   <licenses>
     <license>
       <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
       <distribution>repo</distribution>
     </license>
   </licenses>
@@ -46,6 +60,9 @@
     <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+
+    <release.url/>
+    <release.developer/>
 
     <jetty.version>12.1.14</jetty.version>
     <!-- Later ones are not published; it works with the Jetty above, whose modules it is given instead of its own. -->
@@ -530,6 +547,15 @@
           <version>3.7.1</version>
         </plugin>
         <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>flatten-maven-plugin</artifactId>
+          <version>1.8.0</version>
+          <configuration>
+            <flattenMode>ossrh</flattenMode>
+            <outputDirectory>${project.build.directory}</outputDirectory>
+          </configuration>
+        </plugin>
+        <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
           <!-- 3.10.3 is the last that runs on Maven 3.8. -->
@@ -952,6 +978,20 @@
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <!-- Published poms stand alone: no parent, no test dependencies, and every version resolved. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>flatten</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>flatten</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>

@@ -15,10 +15,6 @@
   <name>rafthttp admin</name>
   <description>What sidecar and relay share: the HTTP API server, events, tap, fault injection, metrics and the dashboard.</description>
 
-  <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

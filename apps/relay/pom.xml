@@ -15,10 +15,6 @@
   <name>rafthttp relay</name>
   <description>The relay between unmodified etcd members.</description>
 
-  <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

@@ -72,11 +72,8 @@
         <!-- Publishes it without its parent, whose versions of Jetty, protobuf and others would be imported too. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.8.0</version>
         <configuration>
-          <flattenMode>oss</flattenMode>
           <updatePomFile>true</updatePomFile>
-          <outputDirectory>${project.build.directory}</outputDirectory>
           <pomElements>
             <dependencyManagement>interpolate</dependencyManagement>
             <dependencies>remove</dependencies>
