@@ -18,7 +18,7 @@ x-sidecar-environment: &sidecar-environment
   # At any address, since that of the container changes when it is connected to the network again.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
-  # An ERROR line tells of a member that breaks a promise of Raft: docs/guides/safety-checker.md.
+  # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
   JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1

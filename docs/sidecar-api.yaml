@@ -3,7 +3,7 @@ info:
   title: rafthttp sidecar, the node side
   version: "1"
   description: |
-    The HTTP API that a sidecar serves to its Raft node, at `--listen-node`. docs/guides/sidecar.md explains it.
+    The HTTP API that a sidecar serves to its Raft node, at `--listen-node`. docs/reference/http-api.md explains it.
 
     IDs are hexadecimal without leading zeroes. Only within messages they are decimal strings, like all 64-bit numbers there:
     a message in JSON is protobuf's mapping of `raftpb.Message`.

@@ -16,7 +16,7 @@ x-relay: &relay
 x-relay-environment: &relay-environment
   RAFTHTTP_INITIAL_CLUSTER: &frontends a=http://frontend-a:2371,b=http://frontend-b:2372,c=http://frontend-c:2373
   RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
-  # An ERROR line tells of a member that breaks a promise of Raft: docs/guides/safety-checker.md.
+  # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
   JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1

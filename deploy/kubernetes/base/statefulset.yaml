@@ -102,9 +102,8 @@ spec:
                 - /readyz
             periodSeconds: 5
             timeoutSeconds: 3
-          # Up to 64 MiB wait for each peer and as much for the node: 192 MiB with three members, 320 with five, of a heap
-          # of 512. Request and limit are equal, so that nobody else's growth kills it. No limit of the CPU: a throttled
-          # heartbeat costs an election.
+          # The heap is half of the limit, and the queues' limits follow from the heap. Request and limit are equal, so that
+          # another pod's growth does not evict it. There is no CPU limit: a throttled heartbeat costs an election.
           resources:
             requests:
               cpu: 100m

@@ -22,14 +22,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Keeps the data of each snapshot in a file of one folder, readable by its owner only. Any thread; a folder belongs to one store.
+ * Keeps the data of each snapshot in a file of one directory, readable by its owner only. Any thread; a directory belongs to one store.
  *
  * <p>Data is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
  * is whole. A later one of the same term and index replaces it; whoever reads the earlier goes on reading that. No complete
  * file is removed but by {@link #delete}.
  *
  * <p>Snapshots do not fill the disk, which Raft's log may need: those that would take the last part of it, or go beyond a
- * quota of the folder, are refused.
+ * quota of the directory, are refused.
  */
 public final class FileSnapshotStore implements SnapshotStore {
     private static final String TEMPORARY_PREFIX = "receiving-";
@@ -59,10 +59,10 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Makes the folder if there is none, and removes from it what a crash left half received.
+     * Makes the directory if there is none, and removes from it what a crash left half received.
      *
-     * @param maxBytes of all files in the folder together, give or take a few MiB for each that is being received
-     * @throws UncheckedIOException if the folder cannot be made, read or cleaned
+     * @param maxBytes of all files in the directory together, give or take a few MiB for each that is being received
+     * @throws UncheckedIOException if the directory cannot be made, read or cleaned
      */
     public FileSnapshotStore(Path folder, long maxBytes) {
         this.maxBytes = maxBytes;
@@ -84,7 +84,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         this.group = group;
     }
 
-    /** A view of one group's snapshots. It shares the folder and the quota, and costs nothing to make. */
+    /** A view of one group's snapshots. It shares the directory and the quota, and costs nothing to make. */
     @Override
     public FileSnapshotStore ofGroup(long id) {
         return new FileSnapshotStore(this, id);
@@ -116,7 +116,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    /** Renames a file of this folder, and copies any other. */
+    /** Renames a file of this directory, and copies any other. */
     @Override
     public void save(long term, long index, Path data) throws IOException {
         if (folder.equals(data.getParent())) {
@@ -152,7 +152,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         return bytes;
     }
 
-    /** Looks at the folder each time, because whoever reads snapshot data may delete it without this store. */
+    /** Looks at the directory each time, because whoever reads snapshot data may delete it without this store. */
     private void checkFits() throws IOException {
         FileStore disk = Files.getFileStore(folder);
         long keptFree = keptFree(disk);
@@ -176,7 +176,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     /**
      * How many more bytes the disk and the quota allow now; 0 or more.
      *
-     * @throws IOException if the folder cannot be read
+     * @throws IOException if the directory cannot be read
      */
     public long freeBytes() throws IOException {
         FileStore disk = Files.getFileStore(folder);
@@ -222,7 +222,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * The data of one snapshot in the folder.
+     * The data of one snapshot in the directory.
      *
      * @param group unsigned, or {@link Envelope#NO_GROUP}
      * @param term unsigned
@@ -235,16 +235,16 @@ public final class FileSnapshotStore implements SnapshotStore {
     /**
      * Lists the data of this store's group that is stored completely, by term and then by index.
      *
-     * @throws IOException if the folder cannot be read
+     * @throws IOException if the directory cannot be read
      */
     public List<Stored> list() throws IOException {
         return listAllGroups().stream().filter(each -> each.group == group).toList();
     }
 
     /**
-     * Lists all data in the folder that is stored completely: that of no group first, then by group, term and index.
+     * Lists all data in the directory that is stored completely: that of no group first, then by group, term and index.
      *
-     * @throws IOException if the folder cannot be read
+     * @throws IOException if the directory cannot be read
      */
     public List<Stored> listAllGroups() throws IOException {
         List<Stored> all = new ArrayList<>();
@@ -270,7 +270,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         return all;
     }
 
-    /** The folder, by its real path. The transport also keeps the files {@code upload-*} of unfinished snapshots there. */
+    /** The directory, by its real path. The transport also keeps the files {@code upload-*} of unfinished snapshots there. */
     public Path folder() {
         return folder;
     }

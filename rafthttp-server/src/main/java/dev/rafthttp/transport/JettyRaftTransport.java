@@ -308,11 +308,11 @@ public final class JettyRaftTransport implements RaftTransport {
         }
 
         /**
-         * Keeps resumable uploads in the folder of a store, and within its quota, until they are complete. Default: the store of
+         * Keeps resumable uploads in the directory of a store, and within its quota, until they are complete. Default: the store of
          * {@link #snapshots} if that is a {@link FileSnapshotStore}; otherwise peers send each snapshot as one request.
          */
-        public Builder snapshotUploads(FileSnapshotStore folder) {
-            uploads = Objects.requireNonNull(folder, "folder");
+        public Builder snapshotUploads(FileSnapshotStore store) {
+ uploads = Objects.requireNonNull(store, "store");
             return this;
         }
 

@@ -179,7 +179,7 @@ class MainTest {
                 "TLS with peers:",
                 "Network and timeouts:",
                 "Node side:",
-                "Folders:",
+                "Directories:",
                 "Limits:",
                 "Experiments:",
                 "Exit status:");

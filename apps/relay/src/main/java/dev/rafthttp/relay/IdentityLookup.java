@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the {@link Identity} of a relay that has no {@code --initial-cluster}: in its state folder, at its targets, or, while its
+ * Finds the {@link Identity} of a relay that has no {@code --initial-cluster}: in its state directory, at its targets, or, while its
  * member cannot start without it, at the relays that it joins. Used by the thread that starts the relay.
  *
  * @param local the name or ID of the member beside the relay; empty if it is alone

@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members that the relay routes: at first those of the options or of the state folder, later as the API and the
+ * The members that the relay routes: at first those of the options or of the state directory, later as the API and the
  * {@link MembershipWatcher} change them. A change is on disk before it takes effect.
  *
  * <p>One change at a time is made, under this object's lock, which is held while names are looked up, member proxies change

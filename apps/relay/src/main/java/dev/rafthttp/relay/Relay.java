@@ -66,7 +66,7 @@ public final class Relay implements Service {
     /**
      * @param names gets the names of the members
      * @throws StateFileException if there is a file of members that cannot be read
-     * @throws dev.rafthttp.admin.config.CannotRunException if another process uses its folder, or it cannot be created or
+     * @throws dev.rafthttp.admin.config.CannotRunException if another process uses its directory, or it cannot be created or
      *     written
      */
     public Relay(LogNames names, RelayOptions options) {
@@ -134,14 +134,14 @@ public final class Relay implements Service {
                 traffic::exchangeFailed);
     }
 
-    /** The folder for the uploads of other relays, if there are any and the quota is not 0. */
+    /** The directory for the uploads of other relays, if there are any and the quota is not 0. */
     private Optional<FileSnapshotStore> uploads() {
         long quota = options.limits().snapshotBytes();
         if (options.topology().local().isEmpty() || quota == 0) {
             return Optional.empty();
         }
         try {
-            // The state folder is writable in every deployment, also where the rest of the file system is not.
+            // The state directory is writable in every deployment, also where the rest of the file system is not.
             Path usual = folders.take(Folders.STATE_DIR, options.stateDir()).resolve("snapshots");
             return Optional.of(new FileSnapshotStore(
                     folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir().orElse(usual)), quota));

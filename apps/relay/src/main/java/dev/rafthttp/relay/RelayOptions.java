@@ -25,8 +25,8 @@ import java.util.Optional;
  * @param token the token that requests to the API must have; empty if they need none
  * @param nodeTls TLS of the API; empty if it is not used
  * @param shutdownGrace how long the relay may take to stop
- * @param stateDir the folder for members that were added and removed at run time
- * @param snapshotDir the folder for the uploads of other relays; empty: {@code snapshots} in the former
+ * @param stateDir the directory for members that were added and removed at run time
+ * @param snapshotDir the directory for the uploads of other relays; empty: {@code snapshots} in the former
  * @param limits what messages and senders may take
  * @param experiment what the relay does for experiments
  * @param script when to make which faults; empty if there is no script
@@ -45,7 +45,7 @@ public record RelayOptions(
         Limits limits,
         Experiment experiment,
         Optional<FaultScript> script) {
-    /** Options with fixed members, and the usual folder for uploads. */
+    /** Options with fixed members, and the usual directory for uploads. */
     public RelayOptions(
             Topology topology,
             List<RelayMember> members,

@@ -23,7 +23,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** {@code --check-safety} of a relay, whose members break a promise of Raft. */
+/** {@code --check-safety} of a relay, whose members violate a safety property. */
 class RelaySafetyIT {
     private final HttpClient http = HttpClient.newHttpClient();
 

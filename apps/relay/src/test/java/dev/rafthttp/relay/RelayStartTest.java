@@ -76,7 +76,7 @@ class RelayStartTest {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> fail(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
-                    .withMessage("--state-dir \"" + state + "\": expected a folder that no other process uses, but "
+                    .withMessage("--state-dir \"" + state + "\": expected a directory that no other process uses, but "
                             + state.toRealPath() + " is in use by the relay of cluster cafe, " + SELF);
         }
     }

@@ -87,7 +87,7 @@ public final class Sidecar implements Service {
 
     /**
      * @throws dev.rafthttp.admin.state.StateFileException if there is a file of peers that cannot be read
-     * @throws CannotRunException if another process uses a folder, or it cannot be created or written
+     * @throws CannotRunException if another process uses a directory, or it cannot be created or written
      */
     public Sidecar(SidecarOptions options) {
         this(options, UnaryOperator.identity());
@@ -266,7 +266,7 @@ public final class Sidecar implements Service {
                 options.listenNode());
     }
 
-    /** Releases the folders if the sidecar cannot run. */
+    /** Releases the directories if the sidecar cannot run. */
     private <T> T orReleased(Supplier<T> step) {
         try {
             return orCannotRun(step);

@@ -37,10 +37,10 @@ import java.util.Optional;
  * @param callbackCa the CA that must have issued the certificate of an https callback; empty for the CAs that the JVM
  *     trusts
  * @param unknownTypes whether the node gets messages whose type has an unknown number
- * @param snapshotDir the folder for received snapshot data
+ * @param snapshotDir the directory for received snapshot data
  * @param snapshotMaxAge after which received snapshot data is deleted, if the node has not done so
- * @param snapshotSourceDir the folder whose files the node may name as snapshot data; empty if there is none
- * @param stateDir the folder for peers that were changed at run time
+ * @param snapshotSourceDir the directory whose files the node may name as snapshot data; empty if there is none
+ * @param stateDir the directory for peers that were changed at run time
  * @param grace how long the sidecar may take to stop
  * @param limits what messages and senders may take
  * @param experiment what the sidecar does for experiments
@@ -71,7 +71,7 @@ public record SidecarOptions(
         Limits limits,
         Experiment experiment) {
 
-    /** The same options, except for the folders, which are in the given one, and the time to stop. */
+    /** The same options, except for the directories, which are in the given one, and the time to stop. */
     public SidecarOptions in(Path folder, Duration otherGrace) {
         return new SidecarOptions(
                 member,

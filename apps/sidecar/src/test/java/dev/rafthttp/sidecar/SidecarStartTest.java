@@ -84,7 +84,7 @@ class SidecarStartTest extends SidecarFixture {
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
                     .withMessage(
-                            "--snapshot-dir \"" + snapshots + "\": expected a folder that no other process uses, but "
+                            "--snapshot-dir \"" + snapshots + "\": expected a directory that no other process uses, but "
                                     + snapshots.toRealPath() + " is in use by the sidecar of member a, process "
                                     + ProcessHandle.current().pid());
 
@@ -100,7 +100,7 @@ class SidecarStartTest extends SidecarFixture {
                 .isThrownBy(() -> new Sidecar(
                         second(peerA, peerB, nodeA, file.getFileName().toString())))
                 .withMessageStartingWith(
-                        "--snapshot-dir \"" + file + "/snapshots-a\": expected a folder that can be made")
+                        "--snapshot-dir \"" + file + "/snapshots-a\": expected a directory that can be made")
                 .withMessageContaining(file.toString());
     }
 

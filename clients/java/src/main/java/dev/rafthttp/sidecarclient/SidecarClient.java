@@ -157,7 +157,7 @@ public final class SidecarClient implements AutoCloseable {
      * As {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until it has opened the file, which may then be
      * deleted, but not changed.
      *
-     * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a folder
+     * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
      */
     public void sendSnapshotFile(Message message, String name) throws IOException, InterruptedException {
         sendSnapshotFile(ofNoGroup(message), name);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.store.FolderLock;
+import dev.rafthttp.internal.store.DirectoryLock;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.MemoryNetwork;
 import dev.rafthttp.microraft.MicroRaftCallback;
@@ -156,12 +156,12 @@ class MainTest {
     @Test
     void shouldExitWithOneAndNameTheHolderWhenItsFolderIsInUse(@TempDir Path folder) throws IOException {
         Path data = folder.resolve("data");
-        try (FolderLock held = FolderLock.take(data, "the node of member b")) {
+        try (DirectoryLock held = DirectoryLock.take(data, "the node of member b")) {
             assertThat(node(folder, "http://127.0.0.1:1")).isEqualTo(1);
 
             assertThat(text(err))
                     .isEqualTo("rafthttp node: --data-dir \"" + data
-                            + "\": expected a folder that no other process uses, but " + held.folder()
+                            + "\": expected a directory that no other process uses, but " + held.folder()
                             + " is in use by the node of member b, process "
                             + ProcessHandle.current().pid() + System.lineSeparator());
         }

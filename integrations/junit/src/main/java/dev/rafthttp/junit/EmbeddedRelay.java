@@ -37,7 +37,7 @@ final class EmbeddedRelay implements AutoCloseable {
         try {
             folder = Files.createTempDirectory("rafthttp-relay");
         } catch (IOException e) {
-            throw new UncheckedIOException("the relay's folder cannot be created", e);
+            throw new UncheckedIOException("the relay's directory cannot be created", e);
         }
         RelayOptions options = new RelayOptions(
                 new Topology(cluster, Optional.empty(), Optional.empty(), Optional.empty()),
@@ -88,7 +88,7 @@ final class EmbeddedRelay implements AutoCloseable {
                 Files.delete(file);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("the relay's folder cannot be deleted", e);
+            throw new UncheckedIOException("the relay's directory cannot be deleted", e);
         }
     }
 

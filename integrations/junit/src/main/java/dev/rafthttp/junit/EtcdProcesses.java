@@ -42,7 +42,7 @@ final class EtcdProcesses {
         return process;
     }
 
-    /** Ends all members, so that their folders can be deleted. */
+    /** Ends all members, so that their directories can be deleted. */
     void stop() throws InterruptedException {
         all.forEach(Process::destroy);
         for (Process process : all) {

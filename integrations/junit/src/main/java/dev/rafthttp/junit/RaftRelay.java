@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A JUnit extension that stands between the members of a Raft cluster. It breaks their links as a test says, and fails a test
- * in which the members broke a promise of Raft. Register it in a static field, and start the members in the test class:
+ * in which the members violated a safety property. Register it in a static field, and start the members in the test class:
  *
  * <pre>{@code
  * @RegisterExtension

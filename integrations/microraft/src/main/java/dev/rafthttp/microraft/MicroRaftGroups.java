@@ -259,7 +259,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         private LongFunction<MemberId> memberOf = MemberId::new;
         private UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
         private int threads = Runtime.getRuntime().availableProcessors();
-        private @Nullable Path uploadFolder;
+        private @Nullable Path uploadDirectory;
 
         private Builder(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
             this.cluster = cluster;
@@ -309,9 +309,9 @@ public final class MicroRaftGroups implements AutoCloseable {
             return this;
         }
 
-        /** As {@link MicroRaftMember.Builder#uploadFolder}. */
-        public Builder uploadFolder(Path folder) {
-            uploadFolder = folder;
+        /** As {@link MicroRaftMember.Builder#uploadDirectory}. */
+        public Builder uploadDirectory(Path directory) {
+            uploadDirectory = directory;
             return this;
         }
 
@@ -320,10 +320,10 @@ public final class MicroRaftGroups implements AutoCloseable {
          *
          * @param operations converts the operations and snapshot chunks of all groups
          * @throws IllegalArgumentException if an option is invalid
-         * @throws java.io.UncheckedIOException if the folder for uploads cannot be made
+         * @throws java.io.UncheckedIOException if the directory for uploads cannot be made
          */
         public MicroRaftGroups build(OperationCodec operations) {
-            UploadFolder uploads = UploadFolder.of(uploadFolder);
+            UploadFolder uploads = UploadFolder.of(uploadDirectory);
             MicroRaftGroups groups = null;
             try {
                 groups = new MicroRaftGroups(this, operations, uploads);

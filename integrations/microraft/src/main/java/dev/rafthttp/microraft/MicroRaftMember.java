@@ -135,7 +135,7 @@ public final class MicroRaftMember implements AutoCloseable {
         private Consumer<RaftNodeBuilder> raftOptions = options -> {};
         private RaftNodeReportListener listener = report -> {};
         private @Nullable RestoredRaftState restored;
-        private @Nullable Path uploadFolder;
+        private @Nullable Path uploadDirectory;
 
         private Builder(ClusterId cluster, MemberEndpoint local, List<RaftEndpoint> initialMembers) {
             this.cluster = cluster;
@@ -169,11 +169,11 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Keeps large snapshot chunks in a folder of this member's own while they arrive. Default: a temporary folder, which
+         * Keeps large snapshot chunks in a directory of this member's own while they arrive. Default: a temporary directory, which
          * {@link MicroRaftMember#close} deletes.
          */
-        public Builder uploadFolder(Path folder) {
-            uploadFolder = folder;
+        public Builder uploadDirectory(Path directory) {
+            uploadDirectory = directory;
             return this;
         }
 
@@ -196,10 +196,10 @@ public final class MicroRaftMember implements AutoCloseable {
          * Makes the member. Nothing runs before {@link #start}.
          *
          * @throws IllegalArgumentException if an option is invalid
-         * @throws UncheckedIOException if the folder for uploads cannot be made
+         * @throws UncheckedIOException if the directory for uploads cannot be made
          */
         public MicroRaftMember build(StateMachine stateMachine, OperationCodec operations) {
-            UploadFolder uploads = UploadFolder.of(uploadFolder);
+            UploadFolder uploads = UploadFolder.of(uploadDirectory);
             try {
                 return build(stateMachine, operations, uploads);
             } catch (RuntimeException e) {

@@ -36,7 +36,7 @@ public final class MicroRaftTransport implements Transport {
 
     /**
      * Sends through a transport in this process. Snapshot chunks of 512 KiB or more go as snapshots with data. So each member's transport
-     * needs its {@link MicroRaftCallback} as {@code snapshotReceiver}, and a folder for {@code snapshotUploads} if they are to be resumed.
+     * needs its {@link MicroRaftCallback} as {@code snapshotReceiver}, and a directory for {@code snapshotUploads} if they are to be resumed.
      *
      * @param transport whose peers are the other members. The caller starts and closes it
      */

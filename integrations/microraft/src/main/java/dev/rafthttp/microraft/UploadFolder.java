@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 record UploadFolder(Path path, boolean isTemporary) {
     private static final Logger LOG = LoggerFactory.getLogger(UploadFolder.class);
 
-    /** The folder that the user has chosen, or else a temporary one. */
+    /** The directory that the user has chosen, or else a temporary one. */
     static UploadFolder of(@Nullable Path chosen) {
         if (chosen != null) {
             return new UploadFolder(chosen, false);
@@ -21,7 +21,7 @@ record UploadFolder(Path path, boolean isTemporary) {
         try {
             return new UploadFolder(Files.createTempDirectory("rafthttp-uploads-"), true);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot make a temporary folder for uploads; set uploadFolder: " + e, e);
+            throw new UncheckedIOException("cannot make a temporary directory for uploads; set uploadDirectory: " + e, e);
         }
     }
 
@@ -35,7 +35,7 @@ record UploadFolder(Path path, boolean isTemporary) {
             }
             Files.delete(path);
         } catch (IOException | UncheckedIOException e) {
-            LOG.debug("the temporary folder {} was not deleted", path, e);
+            LOG.debug("the temporary directory {} was not deleted", path, e);
         }
     }
 }

@@ -38,10 +38,10 @@ public final class ZstdCompression implements Compression {
     private final AtomicLong nativeBytes = new AtomicLong();
 
     /**
-     * Loads the native library. zstd-jni unpacks it into {@code java.io.tmpdir}, or into the folder that the system property
+     * Loads the native library. zstd-jni unpacks it into {@code java.io.tmpdir}, or into the directory that the system property
      * {@code ZstdTempFolder} names.
      *
-     * @throws IllegalStateException if there is none for this platform, or that folder cannot be written or executed from
+     * @throws IllegalStateException if there is none for this platform, or that directory cannot be written or executed from
      */
     public ZstdCompression() {
         try {

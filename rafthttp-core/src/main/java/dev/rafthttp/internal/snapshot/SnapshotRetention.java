@@ -3,7 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.MemberId;
 import java.io.IOException;
 
-/** The rules of a receiver that keeps complete snapshots in the folder of the uploads. Every method may block. */
+/** The rules of a receiver that keeps complete snapshots in the directory of the uploads. Every method may block. */
 public interface SnapshotRetention {
     /** Admits everybody, and evicts nothing. */
     SnapshotRetention NONE = new SnapshotRetention() {};
@@ -11,7 +11,7 @@ public interface SnapshotRetention {
     /**
      * Called before an upload begins.
      *
-     * @param partialBytes how many bytes of it are in the folder already
+     * @param partialBytes how many bytes of it are in the directory already
      * @throws IOException if the sender may store no more. It is told the message, with 507
      */
     default void admit(MemberId sender, long partialBytes) throws IOException {}

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The files of uploads, in the folder and within the quota of a store. A file that no upload uses stays for a later try, until it is
+ * The files of uploads, in the directory and within the quota of a store. A file that no upload uses stays for a later try, until it is
  * too old, its space is needed, or a later snapshot has arrived. Every method blocks. One thread at a time.
  */
 final class UploadFolder {
@@ -78,7 +78,7 @@ final class UploadFolder {
         delete(unused().stream().filter(file -> file.group == group && Long.compareUnsigned(file.index, index) <= 0));
     }
 
-    /** @throws UploadRefusedException if the sender has used up its share of the folder */
+    /** @throws UploadRefusedException if the sender has used up its share of the directory */
     void admit(MemberId sender, Path partial) throws UploadRefusedException {
         try {
             retention.admit(sender, Files.exists(partial) ? Files.size(partial) : 0);

@@ -61,7 +61,7 @@ public final class Uploads {
     /**
      * Nothing runs before {@link #start}.
      *
-     * @param store whose folder and quota the uploads use
+     * @param store whose directory and quota the uploads use
      * @param receiver takes each upload when it is complete and verified. May also be a {@link SnapshotRetention}
      */
     public Uploads(PeerEnvironment environment, FileSnapshotStore store, SnapshotReceiver receiver) {
@@ -74,7 +74,7 @@ public final class Uploads {
                 path -> uploads.stream().anyMatch(upload -> upload.uses(path)));
     }
 
-    /** Cleans the folder, now and from time to time. Call once, before the first request. */
+    /** Cleans the directory, now and from time to time. Call once, before the first request. */
     public void start() {
         owner.execute(() -> {
             if (!closed) {

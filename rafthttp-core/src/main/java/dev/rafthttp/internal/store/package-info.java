@@ -1,4 +1,4 @@
-/** The lock of a folder. */
+/** The lock of a directory. */
 @NullMarked
 package dev.rafthttp.internal.store;
 

@@ -9,7 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
-/** Reads files within a limit, and makes changes of folders durable. Every method blocks. */
+/** Reads files within a limit, and makes changes of directories durable. Every method blocks. */
 public final class SafeFiles {
     private SafeFiles() {}
 
@@ -21,11 +21,11 @@ public final class SafeFiles {
         }
     }
 
-    /** Creates a folder and its parents, if they do not exist, so that they survive a power cut. */
+    /** Creates a directory and its parents, if they do not exist, so that they survive a power cut. */
     public static void createFolder(Path folder) throws IOException {
         Path absolute = folder.toAbsolutePath();
         Path parent = absolute.getParent();
-        // Checked first, because createDirectories fails for a symbolic link to a folder.
+        // Checked first, because createDirectories fails for a symbolic link to a directory.
         if (parent != null && !Files.isDirectory(absolute)) {
             createFolder(parent);
             Files.createDirectories(absolute);
@@ -46,7 +46,7 @@ public final class SafeFiles {
         return existed;
     }
 
-    /** A file's name is as durable as its folder. Only POSIX systems open one to sync it; others do so by themselves. */
+    /** A file's name is as durable as its directory. Only POSIX systems open one to sync it; others do so by themselves. */
     private static void sync(Path folder) throws IOException {
         if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel opened = FileChannel.open(folder, StandardOpenOption.READ)) {

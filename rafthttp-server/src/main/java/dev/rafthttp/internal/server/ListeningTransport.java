@@ -116,7 +116,7 @@ public final class ListeningTransport extends PeerManager {
             return snapshotReceiver(SnapshotReceiver.storing(store, callback));
         }
 
-        /** Takes resumable uploads, in the folder of a store. Default: none, unless {@link #snapshots} has such a store. */
+        /** Takes resumable uploads, in the directory of a store. Default: none, unless {@link #snapshots} has such a store. */
         public Builder snapshotUploads(FileSnapshotStore folder) {
             this.uploads = Optional.of(folder);
             return this;

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
                         + " how many writes were lost and how long each recovery took, and removes the clusters.",
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {
-            "0:nothing was lost, all replicas were equal, the members kept Raft's promises, and the clusters became"
+            "0:nothing was lost, all replicas were equal, the members violated no safety property, and the clusters became"
                     + " healthy again, perhaps late",
             "1:one of these is not true, or a scenario could not be carried out",
             "2:a wrong option"
@@ -72,7 +72,7 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(names = "--keep", description = "do not remove a cluster that fails, so that you can look at it")
     private boolean keep;
 
-    /** @param directory the folder of the compose files */
+    /** @param directory the directory of the compose files */
     ClusterCommand(Path directory, PrintStream out) {
         this.directory = directory;
         this.out = out;

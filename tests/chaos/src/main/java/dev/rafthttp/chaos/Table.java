@@ -66,7 +66,7 @@ final class Table {
     }
 
     /**
-     * Whether all scenarios reached their ends, nothing was lost, and the members kept Raft's promises. Times do not
+     * Whether all scenarios reached their ends, nothing was lost, and the members violated no safety property. Times do not
      * count, because they depend on the machine.
      */
     boolean isGood() {

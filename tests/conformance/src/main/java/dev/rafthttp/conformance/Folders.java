@@ -7,11 +7,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Folders for the implementation's data. */
+/** Directories for the implementation's data. */
 final class Folders {
     private Folders() {}
 
-    /** Deletes a folder with everything in it. */
+    /** Deletes a directory with everything in it. */
     static void delete(Path folder) throws IOException {
         List<Path> all;
         try (Stream<Path> found = Files.walk(folder)) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The recipes of docs/guides/testing-with-faults.md, on real etcd members: what the members do is what Raft says. After each one the faults end, no
- * acknowledged put is lost, all members agree, and no promise of Raft was broken.
+ * acknowledged put is lost, all members agree, and no safety property was violated.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("etcd")

@@ -16,7 +16,7 @@ final class Folders {
         try {
             return Files.createDirectories(folder);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot make the folder " + folder, e);
+            throw new UncheckedIOException("cannot make the directory " + folder, e);
         }
     }
 
@@ -27,7 +27,7 @@ final class Folders {
                 Files.delete(each);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot delete the folder " + folder, e);
+            throw new UncheckedIOException("cannot delete the directory " + folder, e);
         }
     }
 }

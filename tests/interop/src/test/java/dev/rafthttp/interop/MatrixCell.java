@@ -80,7 +80,7 @@ final class MatrixCell {
             LOG.error("{} failed after {}", plan.name(), steps, e);
             // Without the folder, which nobody else has.
             failure = String.valueOf(e.getMessage())
-                    .replace(folder.toString(), "its folder")
+                    .replace(folder.toString(), "its directory")
                     .lines()
                     .limit(3)
                     .collect(Collectors.joining(" "));
@@ -124,7 +124,7 @@ final class MatrixCell {
                     .isZero();
             assertThat(relay.safety().getAsJsonArray("violations")).isEmpty();
         });
-        step("the relays decoded every message, and saw no broken promise of Raft");
+        step("the relays decoded every message, and saw no safety violation");
     }
 
     private void step(String what) {

@@ -38,7 +38,7 @@ class BlockingCallsTest {
                     "DashboardFiles",
                     "Drain",
                     "FaultScript",
-                    "FolderLock",
+                    "DirectoryLock",
                     "Folders",
                     "Frontend",
                     "HttpUrl",

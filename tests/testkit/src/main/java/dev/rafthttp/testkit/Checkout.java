@@ -15,7 +15,7 @@ public final class Checkout {
 
     private Checkout() {}
 
-    /** The absolute path of the folder that has the parent pom. */
+    /** The absolute path of the directory that has the parent pom. */
     public static Path root() {
         return ROOT;
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * The inputs that every build gives to a fuzz target, which {@code .ci/fuzz} finds more of: the files in the folder {@code fuzz}
+ * The inputs that every build gives to a fuzz target, which {@code .ci/fuzz} finds more of: the files in the directory {@code fuzz}
  * of the test's resources that has the target's name. Each is given once as it is and once repeated, because what grows with the
  * square of the length shows with long inputs only.
  */
@@ -27,7 +27,7 @@ public final class FuzzCorpus implements ArgumentsProvider {
         Class<?> target = context.getRequiredTestClass();
         URL folder = target.getResource("/fuzz/" + target.getSimpleName());
         if (folder == null) {
-            throw new IllegalStateException("src/test/resources has no folder fuzz/" + target.getSimpleName());
+            throw new IllegalStateException("src/test/resources has no directory fuzz/" + target.getSimpleName());
         }
         List<Arguments> inputs = new ArrayList<>();
         try (Stream<Path> files = Files.list(Path.of(folder.toURI()))) {

@@ -21,7 +21,7 @@ public final class ReverseProxy implements AutoCloseable {
     /** The address and the ports in the configurations, which are replaced by free ones. */
     private static final Pattern EXAMPLES = Pattern.compile("\\b(10\\.0\\.0\\.1|2380|2443|12380)\\b");
 
-    /** Which proxy. Each has a folder of its name. */
+    /** Which proxy. Each has a directory of its name. */
     public enum Program {
         NGINX,
         HAPROXY,
@@ -46,7 +46,7 @@ public final class ReverseProxy implements AutoCloseable {
      * Starts the proxy, and waits until it listens.
      *
      * @param member where the member listens, without TLS
-     * @param shared the folder of all proxies of a test
+     * @param shared the directory of all proxies of a test
      */
     public ReverseProxy(Program program, Configuration configuration, URI member, Path shared) throws IOException {
         this.member = member;
@@ -77,7 +77,7 @@ public final class ReverseProxy implements AutoCloseable {
         }
     }
 
-    /** The self-signed certificate, in PEM, of all proxies that share a folder. */
+    /** The self-signed certificate, in PEM, of all proxies that share a directory. */
     public static Path certificate(Path shared) {
         Path certificate = shared.resolve("tls.pem");
         if (!Files.exists(certificate)) {

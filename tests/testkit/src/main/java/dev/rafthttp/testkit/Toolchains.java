@@ -15,8 +15,8 @@ public final class Toolchains {
             .resolve("rafthttp");
 
     /**
-     * Lets all runs of cargo share their compiled crates, which take a minute to build. Cargo before 1.91 ignores the build folder,
-     * and compiles them for each target folder.
+     * Lets all runs of cargo share their compiled crates, which take a minute to build. Cargo before 1.91 ignores the build directory,
+     * and compiles them for each target directory.
      */
     public static final Map<String, String> CARGO_ENVIRONMENT = Map.of(
             "CARGO_BUILD_BUILD_DIR", CACHE.resolve("cargo").toString(),

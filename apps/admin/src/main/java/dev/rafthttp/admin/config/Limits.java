@@ -15,7 +15,7 @@ import java.util.Map;
  * @param apiConnections how many connections to the API may be in use
  * @param apiReaders how many readers of the tap there may be, and how many of events
  * @param peers how many peers or members the API accepts
- * @param snapshotBytes how many bytes the snapshot data from peers may take in its folder
+ * @param snapshotBytes how many bytes the snapshot data from peers may take in its directory
  * @param snapshotRate the first limit for snapshots that are sent, in bytes per second; 0 for none
  * @param concurrentSnapshots how many snapshots are sent at a time
  * @param timeouts those that differ from the transport's defaults

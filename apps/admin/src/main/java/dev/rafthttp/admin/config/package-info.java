@@ -1,4 +1,4 @@
-/** The configuration of a sidecar or relay: limits, folders, URLs, and how values are parsed and validated. */
+/** The configuration of a sidecar or relay: limits, directories, URLs, and how values are parsed and validated. */
 @NullMarked
 package dev.rafthttp.admin.config;
 

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /** The Jetty server of an HTTP API. Started once, by one thread, which also closes it. */
 public final class ApiServer implements AutoCloseable {
-    /** The longest path of a Unix socket's folder: the socket is made in it as {@code .xyz/s}, before it gets its name. */
+    /** The longest path of a Unix socket's directory: the socket is made in it as {@code .xyz/s}, before it gets its name. */
     public static final int MAX_UNIX_FOLDER_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
 
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
@@ -168,7 +168,7 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    /** Whether a socket can be made in a folder: the folder exists, and its path is short enough for {@link UnixListener}. */
+    /** Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link UnixListener}. */
     public static boolean takesSocket(Path folder) {
         return Files.isDirectory(folder)
                 && folder.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_FOLDER_BYTES;

@@ -28,7 +28,7 @@ final class DashboardFiles extends Handler.Wrapper {
     private static final String SCRIPT = "text/javascript; charset=utf-8";
     private static final String STYLE = "text/css; charset=utf-8";
 
-    /** What a browser can ask for, and nothing else, so that no path leads out of the dashboard's folder. */
+    /** What a browser can ask for, and nothing else, so that no path leads out of the dashboard's directory. */
     private static final Map<String, File> FILES = Map.ofEntries(
             Map.entry("/", new File(OWN + "index.html", "text/html; charset=utf-8")),
             Map.entry("/dashboard/icon.svg", new File(OWN + "icon.svg", "image/svg+xml")),

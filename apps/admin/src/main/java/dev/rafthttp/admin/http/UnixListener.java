@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Listens on a Unix socket that only its owner can use. Java cannot create a socket with given permissions. So the
- * socket is created in a folder that other users cannot open, gets its permissions there, and is then moved to its
+ * socket is created in a directory that other users cannot open, gets its permissions there, and is then moved to its
  * place.
  */
 final class UnixListener implements ApiServer.Listener {
@@ -32,7 +32,7 @@ final class UnixListener implements ApiServer.Listener {
     private static final String ONLY_OWNERS_FOLDER = "rwx------";
 
     /**
-     * The socket's first name, in that folder. Both names are short, so that {@link ApiServer#MAX_UNIX_FOLDER_BYTES}
+     * The socket's first name, in that directory. Both names are short, so that {@link ApiServer#MAX_UNIX_FOLDER_BYTES}
      * can be large.
      */
     private static final String MADE = "s";
@@ -40,7 +40,7 @@ final class UnixListener implements ApiServer.Listener {
     private static final int NAME_CHARACTERS = 3;
 
     /**
-     * Such folders exist only for a moment, unless a process is killed in that moment. So a free name is found long
+     * Such directories exist only for a moment, unless a process is killed in that moment. So a free name is found long
      * before this.
      */
     private static final int NAMES_TRIED = 100;
@@ -61,7 +61,7 @@ final class UnixListener implements ApiServer.Listener {
         connector.setUnixDomainPath(closedFolder().resolve(MADE));
     }
 
-    /** Creates the folder. {@link Files#createTempDirectory} would do the same, but with a name of 20 characters. */
+    /** Creates the directory. {@link Files#createTempDirectory} would do the same, but with a name of 20 characters. */
     private Path closedFolder() throws IOException {
         for (int tried = 1; ; tried++) {
             Path folder = socket.resolveSibling("." + randomName());

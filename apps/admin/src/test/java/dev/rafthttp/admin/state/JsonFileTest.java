@@ -27,7 +27,7 @@ class JsonFileTest {
 
     /** The JDK's flight recorder sees each fsync. */
     @Test
-    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "folders cannot be synced there")
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced there")
     void shouldSyncTheFileAndThenItsFolder() throws IOException {
         Path state = folder.resolve("state");
         Path events = folder.resolve("events.jfr");

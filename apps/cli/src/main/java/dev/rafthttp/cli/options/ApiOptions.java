@@ -29,7 +29,7 @@ public class ApiOptions {
     static final String CIPHER_SUITES = "--node-cipher-suites";
 
     private static final String ADDRESS = HttpUrl.EXPECTED_OF_PEER + " or " + SidecarAddress.EXPECTED_UNIX
-            + ", in an existing folder whose path has at most " + ApiServer.MAX_UNIX_FOLDER_BYTES;
+            + ", in an existing directory whose path has at most " + ApiServer.MAX_UNIX_FOLDER_BYTES;
 
     @Option(
             names = LISTEN_NODE,

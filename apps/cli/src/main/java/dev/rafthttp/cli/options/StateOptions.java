@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option for the folder in which a command keeps what was changed through its API. */
+/** The option for the directory in which a command keeps what was changed through its API. */
 public class StateOptions {
     @Option(
             names = Folders.STATE_DIR,
@@ -17,8 +17,8 @@ public class StateOptions {
                             + " ./ID.rafthttp/relay of a relay; ID is the member's or, without --local, the cluster's)")
     public @Nullable String stateDir;
 
-    /** Reads the folder; empty if none is given, or a wrong one, which is added to the errors. */
+    /** Reads the directory; empty if none is given, or a wrong one, which is added to the errors. */
     public Optional<Path> check(ValidationErrors errors) {
-        return Values.path(Folders.STATE_DIR, stateDir, "a folder", errors);
+        return Values.path(Folders.STATE_DIR, stateDir, "a directory", errors);
     }
 }

@@ -59,7 +59,7 @@ public final class Values {
         return parse(option, text, MemberId::parse, ID, errors);
     }
 
-    /** Reads the path of a file or folder, which need not exist. */
+    /** Reads the path of a file or directory, which need not exist. */
     public static Optional<Path> path(String option, @Nullable String text, String expected, ValidationErrors errors) {
         return parse(option, text, Path::of, expected, errors);
     }

@@ -135,7 +135,7 @@ final class RelayChecks {
         PeerPaths paths = paths();
         Duration grace = flags.shutdown.check(errors);
         Optional<Path> stateDir = flags.state.check(errors);
-        Optional<Path> snapshotDir = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a folder", errors);
+        Optional<Path> snapshotDir = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a directory", errors);
         Limits limits = flags.limits
                 .check(errors)
                 .withTimeouts(flags.network.timeouts(errors))

@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
             Commands.EXIT_0,
             Commands.EXIT_1,
             Commands.EXIT_2,
-            Commands.EXIT_3 + "; with --faults-script and --check-safety also: the members broke a promise of Raft"
+            Commands.EXIT_3 + "; with --faults-script and --check-safety also: the members violated a safety property"
         })
 @Examples("""
         # One relay in front of a new cluster. Its dashboard is at --listen-node.

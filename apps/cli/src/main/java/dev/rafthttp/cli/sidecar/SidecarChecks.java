@@ -80,10 +80,10 @@ public final class SidecarChecks {
                         .anyMatch(url -> url.getScheme().equals("https")),
                 id -> identity.flatMap(who -> who.names().find(id)).orElseGet(id::toString),
                 errors);
-        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a folder", errors);
+        Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a directory", errors);
         Duration snapshotMaxAge = Durations.readAge(SidecarFlags.SNAPSHOT_MAX_AGE, flags.state.snapshotMaxAge, errors)
                 .orElse(Duration.ofDays(1));
-        Optional<Path> sources = Values.path(SourceFolder.OPTION, flags.state.snapshotSourceDir, "a folder", errors);
+        Optional<Path> sources = Values.path(SourceFolder.OPTION, flags.state.snapshotSourceDir, "a directory", errors);
         Optional<Path> state = flags.state.check(errors);
         Duration grace = flags.shutdown.check(errors);
         Limits limits = flags.limits

@@ -146,7 +146,7 @@ public final class SidecarFlags {
                 names = SourceFolder.OPTION,
                 paramLabel = "DIR",
                 description =
-                        "the folder whose files the node may name as snapshot data, instead of posting it (default: none)")
+                        "the directory whose files the node may name as snapshot data, instead of posting it (default: none)")
         @Nullable String snapshotSourceDir;
     }
 

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
             "0:there is no violation",
             "1:a file cannot be read, or is no trace",
             Commands.EXIT_2,
-            "3:the members broke a promise of Raft"
+            "3:the members violated a safety property"
         })
 @Examples("""
         rafthttp trace check trace.gz

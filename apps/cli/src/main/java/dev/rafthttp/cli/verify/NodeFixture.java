@@ -38,7 +38,7 @@ final class NodeFixture implements AutoCloseable {
         try {
             folder = Files.createTempDirectory("rafthttp-verify-node");
         } catch (IOException e) {
-            throw new CannotRunException("there is no folder for the sidecar: " + e, e);
+            throw new CannotRunException("there is no directory for the sidecar: " + e, e);
         }
         raft = new SimulatedRaft(options);
         sidecar = next();
@@ -55,7 +55,7 @@ final class NodeFixture implements AutoCloseable {
         sidecar.start();
     }
 
-    /** Kills the sidecar, and starts it again without its folders, as in a container without a volume. */
+    /** Kills the sidecar, and starts it again without its directories, as in a container without a volume. */
     void restart() {
         // Made before, so that the node is alone for as short as possible: it may step down as leader.
         Sidecar successor = next();
@@ -101,7 +101,7 @@ final class NodeFixture implements AutoCloseable {
                 Files.deleteIfExists(each);
             }
         } catch (IOException e) {
-            throw new CannotRunException("the folder " + folder + " cannot be deleted: " + e, e);
+            throw new CannotRunException("the directory " + folder + " cannot be deleted: " + e, e);
         }
     }
 }

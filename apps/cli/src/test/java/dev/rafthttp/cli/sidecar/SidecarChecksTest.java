@@ -106,7 +106,7 @@ class SidecarChecksTest {
             flags.api.listenNode = "unix:" + wrong;
             assertInvalids(
                     "--listen-node \"unix:" + wrong + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 102"
-                            + " bytes, in an existing folder whose path has at most 95");
+                            + " bytes, in an existing directory whose path has at most 95");
         }
     }
 

@@ -93,7 +93,7 @@ public final class MemberProxies implements AutoCloseable {
      * @param grace how long closing may take
      * @param limits for messages and senders. All member proxies share one part of the heap
      * @param faults made in the messages; empty: none, and messages pass without any question
-     * @param uploads the folder for the uploads of other relays; empty: none are taken
+     * @param uploads the directory for the uploads of other relays; empty: none are taken
      */
     public MemberProxies(
             Topology topology,

@@ -48,7 +48,7 @@ public final class Peers {
      * @param usual the dialect of peers that are added without one
      * @param removed gets the members that have been removed
      * @param configured the peers that the options name
-     * @param stateDir the folder in which changes are kept
+     * @param stateDir the directory in which changes are kept
      * @param max how many peers the API may set
      * @throws StateFileException if there is a file of peers that cannot be read, or belongs to another cluster
      */

@@ -10,15 +10,15 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Opens the files that the node names as snapshot data: regular files that are directly in one folder. Any thread. */
+/** Opens the files that the node names as snapshot data: regular files that are directly in one directory. Any thread. */
 public final class SourceFolder {
-    /** The option that names the folder. Errors quote it. */
+    /** The option that names the directory. Errors quote it. */
     public static final String OPTION = "--snapshot-source-dir";
 
     /** Without a separator, no link on the way can lead elsewhere. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,254}");
 
-    /** To close this file would release the sidecar's lock on the folder, if it has one. */
+    /** To close this file would release the sidecar's lock on the directory, if it has one. */
     private static final String LOCK = "rafthttp.lock";
 
     private final Optional<Path> folder;

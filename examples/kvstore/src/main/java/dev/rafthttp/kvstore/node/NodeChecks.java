@@ -46,7 +46,7 @@ final class NodeChecks {
         Optional<TokenFile> token = Values.token(NodeFlags.TOKEN_FILE, flags.tokenFile, errors);
         Optional<TrustedCa> trusted = Values.trustedCa(NodeFlags.TRUSTED_CA_FILE, flags.trustedCaFile, errors);
         Optional<URI> listenKv = Values.url(NodeFlags.LISTEN_KV, flags.listenKv, errors);
-        Optional<Path> dataDir = Values.path(NodeFlags.DATA_DIR, flags.dataDir, "a folder", errors);
+        Optional<Path> dataDir = Values.path(NodeFlags.DATA_DIR, flags.dataDir, "a directory", errors);
         errors.throwIfAny();
         cluster.ids().forEach((name, id) -> names.put(id, name));
         MemberId self = Objects.requireNonNull(cluster.self());

@@ -49,7 +49,7 @@ final class NodeFlags {
     @Option(
             names = DATA_DIR,
             paramLabel = "DIR",
-            description = "the folder of this member's log, term and snapshots (default ./ID.rafthttp/data, where ID is"
+            description = "the directory of this member's log, term and snapshots (default ./ID.rafthttp/data, where ID is"
                     + " this member's ID)")
     @Nullable String dataDir;
 

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param sidecar the URL of the member's sidecar, {@code http(s)://HOST:PORT} or {@code unix:/PATH}
  * @param token the token that the sidecar requires; empty if it needs none
  * @param trusted the CA that must have issued the sidecar's certificate; empty for the CAs that the JVM trusts
- * @param dataDir the folder of the member's disk
+ * @param dataDir the directory of the member's disk
  * @param listenKv the URL at which to serve the member's keys
  * @param kvUrls the URLs at which clients reach the keys of each member
  */

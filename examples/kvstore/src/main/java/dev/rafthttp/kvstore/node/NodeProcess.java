@@ -41,10 +41,10 @@ final class NodeProcess implements AutoCloseable {
     private final KvServer server;
 
     /**
-     * Locks the disk's folder and opens the disk. Does not start anything.
+     * Locks the disk's directory and opens the disk. Does not start anything.
      *
      * @param stop raised when the member cannot continue
-     * @throws CannotRunException if another process uses the folder, or if the disk cannot be used
+     * @throws CannotRunException if another process uses the directory, or if the disk cannot be used
      */
     NodeProcess(NodeOptions options, StopSignal stop) {
         this.options = options;

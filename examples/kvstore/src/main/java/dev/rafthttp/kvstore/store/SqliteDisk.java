@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A disk that is an SQLite database in a folder of its own. Everything between two flushes is one transaction.
+ * A disk that is an SQLite database in a directory of its own. Everything between two flushes is one transaction.
  *
  * <p>After one write has failed, all later writes fail too. The disk lacks the data of the failed write, so the member
  * must stop.

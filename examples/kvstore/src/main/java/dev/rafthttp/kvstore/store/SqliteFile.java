@@ -88,7 +88,7 @@ final class SqliteFile implements AutoCloseable {
     }
 
     /**
-     * Opens the file in a folder, or creates it.
+     * Opens the file in a directory, or creates it.
      *
      * @throws CannotRunException if it cannot be written, or if another process has it open
      */

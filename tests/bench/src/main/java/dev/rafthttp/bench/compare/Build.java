@@ -17,7 +17,7 @@ public final class Build {
 
     private final Path home;
 
-    /** @param home the checkout's folder */
+    /** @param home the checkout's directory */
     public Build(Path home) {
         this.home = home;
     }

@@ -68,7 +68,7 @@ public enum GoPeer {
     /**
      * The reason why it cannot be built here; empty if it can.
      *
-     * @param module the folder of this module in the checkout
+     * @param module the directory of this module in the checkout
      */
     public Optional<String> obstacle(Path module) throws IOException, InterruptedException {
         Path source = source(module);
@@ -109,7 +109,7 @@ public enum GoPeer {
         return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
-    /** What {@code go build} compiles, in the folder of the sources. */
+    /** What {@code go build} compiles, in the directory of the sources. */
     List<String> files() {
         return List.of(".");
     }
@@ -122,7 +122,7 @@ public enum GoPeer {
     /**
      * The program, built if it is older than its sources.
      *
-     * @param module the folder of this module in the checkout
+     * @param module the directory of this module in the checkout
      */
     public Path program(Path module) throws IOException, InterruptedException {
         Path source = source(module);

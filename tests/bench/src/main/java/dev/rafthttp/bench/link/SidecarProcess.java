@@ -24,7 +24,7 @@ public final class SidecarProcess implements AutoCloseable {
 
     private final URI node = FreeUrls.next();
 
-    /** Its own folder, because several pairs may run at the same time. */
+    /** Its own directory, because several pairs may run at the same time. */
     private final TemporaryFolder folder = TemporaryFolder.create();
 
     private final ChildProcess process;

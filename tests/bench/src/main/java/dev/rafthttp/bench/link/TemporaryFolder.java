@@ -7,14 +7,14 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A folder for the files of a process, which is deleted with all that is in it. */
+/** A directory for the files of a process, which is deleted with all that is in it. */
 public record TemporaryFolder(Path path) implements AutoCloseable {
 
     public static TemporaryFolder create() {
         try {
             return new TemporaryFolder(Files.createTempDirectory("rafthttp-bench"));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create a temporary folder", e);
+            throw new UncheckedIOException("cannot create a temporary directory", e);
         }
     }
 

@@ -28,7 +28,7 @@ final class Usage {
         this(process, Path.of("/proc", String.valueOf(process.pid()), "task"));
     }
 
-    /** @param threads the folder with one folder per thread, in which a file named status has the counts */
+    /** @param threads the directory with one directory per thread, in which a file named status has the counts */
     Usage(ProcessHandle process, Path threads) {
         this.process = process;
         this.threads = threads;
@@ -59,7 +59,7 @@ final class Usage {
         try {
             status = Files.readString(folder.resolve("status"));
         } catch (IOException ended) {
-            // The thread has ended since the folder was listed. Its last known count stays in the sum.
+            // The thread has ended since the directory was listed. Its last known count stays in the sum.
             return;
         }
         long sum = 0;

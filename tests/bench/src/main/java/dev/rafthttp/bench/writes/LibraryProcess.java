@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A process with three members and their clients. It takes a line for each measurement, and responds with its {@link Sample}.
  *
- * <p>A store is a class with a constructor for a folder and the members' ports. It is a {@code BiConsumer} of a key and its
+ * <p>A store is a class with a constructor for a directory and the members' ports. It is a {@code BiConsumer} of a key and its
  * value, which returns when the write has been applied, so that stores need nothing of this module.
  */
 public final class LibraryProcess {
@@ -33,7 +33,7 @@ public final class LibraryProcess {
     /**
      * Runs a store and its clients until the standard input ends.
      *
-     * @param args the store's class, the folder for its logs, and the bytes of a value
+     * @param args the store's class, the directory for its logs, and the bytes of a value
      */
     public static void main(String[] args) {
         try {

@@ -34,7 +34,7 @@ final class OtherLibraries {
                 place(Histogram.class));
     }
 
-    /** The jar, or the folder, that has a class. */
+    /** The jar, or the directory, that has a class. */
     private static String place(Class<?> type) {
         return Path.of(type.getProtectionDomain().getCodeSource().getLocation().getPath())
                 .toString();

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 
 /**
  * The implementation under test as the cases see it: a member of a cluster of three, whose other members the suite simulates. It can be
- * started again, in a new folder, after a case has ended it. Not for several threads.
+ * started again, in a new directory, after a case has ended it. Not for several threads.
  */
 public final class Subject implements AutoCloseable {
     /** All requests come from one process. Without this name they could be taken for those of several members. */

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.store;
 
-import dev.rafthttp.FolderInUseException;
+import dev.rafthttp.DirectoryInUseException;
 import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,18 +13,18 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Makes sure that only one user has a folder at a time, from {@link #take} until {@link #close}. This holds between
+ * Makes sure that only one user has a directory at a time, from {@link #take} until {@link #close}. This holds between
  * processes, and also within one process.
  *
- * <p>It uses a lock of the operating system on the file {@code rafthttp.lock} in the folder, so the lock ends with the
+ * <p>It uses a lock of the operating system on the file {@code rafthttp.lock} in the directory, so the lock ends with the
  * process. The file stays. It names the present or last holder.
  */
-public final class FolderLock implements AutoCloseable {
+public final class DirectoryLock implements AutoCloseable {
     private static final String NAME = "rafthttp.lock";
 
     /**
-     * The folders that this process has locked, with their holders. A POSIX lock belongs to the whole process, and ends
-     * when any file descriptor of the file is closed. So the file of a locked folder must not even be opened again in
+     * The directories that this process has locked, with their holders. A POSIX lock belongs to the whole process, and ends
+     * when any file descriptor of the file is closed. So the file of a locked directory must not even be opened again in
      * this process.
      */
     private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
@@ -32,25 +32,25 @@ public final class FolderLock implements AutoCloseable {
     private final Path folder;
     private final FileChannel channel;
 
-    private FolderLock(Path folder, FileChannel channel) {
+    private DirectoryLock(Path folder, FileChannel channel) {
         this.folder = folder;
         this.channel = channel;
     }
 
     /**
-     * Locks a folder. Creates it if it does not exist.
+     * Locks a directory. Creates it if it does not exist.
      *
      * @param holder the name of the holder, for the errors of others
-     * @throws FolderInUseException if the folder is already locked. The message names the holder
-     * @throws IOException if the folder cannot be created or written
+     * @throws DirectoryInUseException if the directory is already locked. The message names the holder
+     * @throws IOException if the directory cannot be created or written
      */
-    public static FolderLock take(Path folder, String holder) throws IOException {
+    public static DirectoryLock take(Path folder, String holder) throws IOException {
         SafeFiles.createFolder(folder);
         Path real = folder.toRealPath();
         String self = holder + ", process " + ProcessHandle.current().pid();
         String other = HELD.putIfAbsent(real, self);
         if (other != null) {
-            throw new FolderInUseException(real, other);
+            throw new DirectoryInUseException(real, other);
         }
         try {
             return lock(real, self);
@@ -60,17 +60,17 @@ public final class FolderLock implements AutoCloseable {
         }
     }
 
-    private static FolderLock lock(Path folder, String self) throws IOException {
+    private static DirectoryLock lock(Path folder, String self) throws IOException {
         FileChannel channel = FileChannel.open(
                 folder.resolve(NAME), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
             FileLock lock = channel.tryLock();
             if (lock == null) {
-                throw new FolderInUseException(folder, text(channel));
+                throw new DirectoryInUseException(folder, text(channel));
             }
             channel.truncate(0);
             channel.write(ByteBuffer.wrap(self.getBytes(StandardCharsets.UTF_8)), 0);
-            return new FolderLock(folder, channel);
+            return new DirectoryLock(folder, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -85,13 +85,13 @@ public final class FolderLock implements AutoCloseable {
         return text.isEmpty() ? "another process" : text;
     }
 
-    /** The folder, absolute and without symbolic links. */
+    /** The directory, absolute and without symbolic links. */
     public Path folder() {
         return folder;
     }
 
     /**
-     * Releases the folder.
+     * Releases the directory.
      *
      * @throws IOException if the file of the lock cannot be closed
      */

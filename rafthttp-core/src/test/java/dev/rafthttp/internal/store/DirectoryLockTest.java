@@ -3,7 +3,7 @@ package dev.rafthttp.internal.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.rafthttp.FolderInUseException;
+import dev.rafthttp.DirectoryInUseException;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
@@ -18,7 +18,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class FolderLockTest {
+class DirectoryLockTest {
     private static final String SELF = "process " + ProcessHandle.current().pid();
     private static final int ROUNDS = 200;
 
@@ -30,7 +30,7 @@ class FolderLockTest {
         private Holder() {}
 
         public static void main(String[] args) throws IOException {
-            try (FolderLock lock = FolderLock.take(Path.of(args[0]), "the holder")) {
+            try (DirectoryLock lock = DirectoryLock.take(Path.of(args[0]), "the holder")) {
                 System.out.println(lock);
                 while (System.in.read() >= 0) {
                     // Nothing is told but the end.
@@ -42,15 +42,15 @@ class FolderLockTest {
     @Test
     void shouldNameTheFolderAndTheHolderWhenThisProcessHasIt() throws IOException {
         Path made = folder.resolve("a/b");
-        try (FolderLock held = FolderLock.take(made, "the sidecar of member a")) {
+        try (DirectoryLock held = DirectoryLock.take(made, "the sidecar of member a")) {
             // Twice: a refusal must not end the lock.
             for (int attempt = 0; attempt < 2; attempt++) {
-                assertThatExceptionOfType(FolderInUseException.class)
-                        .isThrownBy(() -> FolderLock.take(made, "the sidecar of member b"))
+                assertThatExceptionOfType(DirectoryInUseException.class)
+                        .isThrownBy(() -> DirectoryLock.take(made, "the sidecar of member b"))
                         .withMessage(held.folder() + " is in use by the sidecar of member a, " + SELF);
             }
         }
-        FolderLock.take(made, "the sidecar of member b").close();
+        DirectoryLock.take(made, "the sidecar of member b").close();
     }
 
     private ChildProcess holder() {
@@ -59,7 +59,7 @@ class FolderLockTest {
 
     @Test
     void shouldLeaveTheFolderToOtherProcessesWhenClosed() throws IOException {
-        FolderLock closed = FolderLock.take(folder, "the first");
+        DirectoryLock closed = DirectoryLock.take(folder, "the first");
         closed.close();
         assertThat(closed).hasToString(folder.toRealPath() + " (released)");
 
@@ -71,13 +71,13 @@ class FolderLockTest {
 
     @Test
     void shouldNotEndTheNextHoldersLockWhenClosedTwice() throws IOException {
-        FolderLock first = FolderLock.take(folder, "the first");
+        DirectoryLock first = DirectoryLock.take(folder, "the first");
         first.close();
-        try (FolderLock next = FolderLock.take(folder, "the next")) {
+        try (DirectoryLock next = DirectoryLock.take(folder, "the next")) {
             first.close();
 
-            assertThatExceptionOfType(FolderInUseException.class)
-                    .isThrownBy(() -> FolderLock.take(folder, "the third"))
+            assertThatExceptionOfType(DirectoryInUseException.class)
+                    .isThrownBy(() -> DirectoryLock.take(folder, "the third"))
                     .withMessage(next.folder() + " is in use by the next, " + SELF);
         }
     }
@@ -87,7 +87,7 @@ class FolderLockTest {
     void shouldBeInUseOrFreeWhenItIsTakenWhileItIsClosed() throws Exception {
         ExecutorService closing = Executors.newSingleThreadExecutor();
         try {
-            FolderLock held = FolderLock.take(folder, "the first");
+            DirectoryLock held = DirectoryLock.take(folder, "the first");
             for (int round = 0; round < ROUNDS; round++) {
                 Future<?> closed = closing.submit(closer(held));
                 held = takenAsSoonAsPossible();
@@ -99,18 +99,18 @@ class FolderLockTest {
         }
     }
 
-    private static Callable<Void> closer(FolderLock held) {
+    private static Callable<Void> closer(DirectoryLock held) {
         return () -> {
             held.close();
             return null;
         };
     }
 
-    private FolderLock takenAsSoonAsPossible() throws IOException {
+    private DirectoryLock takenAsSoonAsPossible() throws IOException {
         while (true) {
             try {
-                return FolderLock.take(folder, "the next");
-            } catch (FolderInUseException notYet) {
+                return DirectoryLock.take(folder, "the next");
+            } catch (DirectoryInUseException notYet) {
                 Thread.onSpinWait();
             }
         }
@@ -122,21 +122,21 @@ class FolderLockTest {
                 BufferedReader out = holder.process().inputReader()) {
             assertThat(out.readLine()).endsWith(" (locked)");
 
-            assertThatExceptionOfType(FolderInUseException.class)
-                    .isThrownBy(() -> FolderLock.take(folder, "the next"))
+            assertThatExceptionOfType(DirectoryInUseException.class)
+                    .isThrownBy(() -> DirectoryLock.take(folder, "the next"))
                     .withMessage(folder.toRealPath() + " is in use by the holder, process " + holder.pid());
         }
         // Its process was killed.
-        FolderLock.take(folder, "the next").close();
+        DirectoryLock.take(folder, "the next").close();
     }
 
     @Test
     void shouldKnowTheFolderAgainWhenItIsReachedByASymbolicLink() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
-        try (FolderLock held = FolderLock.take(link, "the first")) {
+        try (DirectoryLock held = DirectoryLock.take(link, "the first")) {
             assertThat(held.folder()).isEqualTo(folder.resolve("real").toRealPath());
-            assertThatExceptionOfType(FolderInUseException.class)
-                    .isThrownBy(() -> FolderLock.take(folder.resolve("real"), "the second"));
+            assertThatExceptionOfType(DirectoryInUseException.class)
+                    .isThrownBy(() -> DirectoryLock.take(folder.resolve("real"), "the second"));
         }
     }
 
@@ -145,7 +145,7 @@ class FolderLockTest {
         Path file = Files.createFile(folder.resolve("file"));
 
         assertThatExceptionOfType(IOException.class)
-                .isThrownBy(() -> FolderLock.take(file.resolve("below"), "the first"))
+                .isThrownBy(() -> DirectoryLock.take(file.resolve("below"), "the first"))
                 .withMessageContaining(file.toString());
     }
 }

@@ -1,0 +1,14 @@
+package dev.rafthttp;
+
+import dev.rafthttp.internal.store.DirectoryLock;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** The directory has been locked by another user of {@link DirectoryLock}. */
+public final class DirectoryInUseException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public DirectoryInUseException(Path directory, String holder) {
+        super(directory + " is in use by " + holder);
+    }
+}
