@@ -2,6 +2,7 @@ package dev.rafthttp.kvstore;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.CompletionCommand;
 import dev.rafthttp.cli.options.Shutdown;
@@ -40,13 +41,23 @@ public final class Main {
             PrintStream out,
             PrintStream err,
             StopSignal stop) {
-        return Commands.run(args, environment, out, err, errors -> {
-            DemoCommand demo = new DemoCommand(transports, errors, out, stop);
-            NodeCommand node = new NodeCommand(errors, stop);
-            List<Object> all = new ArrayList<>(dev.rafthttp.cli.Main.commands(errors, out, err, new CountDownLatch(0)));
-            all.addAll(List.of(demo, node));
-            return List.of(demo, node, new CompletionCommand(errors, out, all));
-        });
+        return Commands.run(
+                args,
+                environment,
+                out,
+                err,
+                errors -> List.of(
+                        new DemoCommand(transports, errors, out, stop),
+                        new NodeCommand(errors, stop),
+                        new CompletionCommand(errors, out, allCommands(transports, errors, out, err, stop))));
+    }
+
+    /** The commands of both modules, to read their options. */
+    static List<Object> allCommands(
+            TransportFactory transports, ValidationErrors errors, PrintStream out, PrintStream err, StopSignal stop) {
+        List<Object> all = new ArrayList<>(dev.rafthttp.cli.Main.commands(errors, out, err, new CountDownLatch(0)));
+        all.addAll(List.of(new DemoCommand(transports, errors, out, stop), new NodeCommand(errors, stop)));
+        return all;
     }
 
     private static RaftTransport overHttp(

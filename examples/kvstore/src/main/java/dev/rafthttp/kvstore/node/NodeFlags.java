@@ -49,8 +49,9 @@ final class NodeFlags {
     @Option(
             names = DATA_DIR,
             paramLabel = "DIR",
-            description = "the directory of this member's log, term and snapshots (default ./ID.rafthttp/data, where ID is"
-                    + " this member's ID)")
+            description =
+                    "the directory of this member's log, term and snapshots (default ./ID.rafthttp/data, where ID is"
+                            + " this member's ID)")
     @Nullable String dataDir;
 
     @Option(

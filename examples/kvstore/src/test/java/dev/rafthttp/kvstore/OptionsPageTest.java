@@ -1,0 +1,117 @@
+package dev.rafthttp.kvstore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.kv.MemoryNetwork;
+import dev.rafthttp.testkit.Checkout;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgGroupSpec;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** Generates the reference of all commands from their help, and compares it with the page. */
+class OptionsPageTest {
+    private static final Path PAGE = Checkout.resolve("docs/reference/options.md");
+    private static final String UPDATE = "mvn verify -Dtest=OptionsPageTest -Ddocs.update";
+    private static final String MARKER = "[//]: # (generated from here on: " + UPDATE + ")\n";
+
+    /** The page's introduction explains them. */
+    private static final Set<String> COMMON =
+            Set.of("--help-all", "--version", "--config-file", "--log-level", "--log-format");
+
+    private final StringBuilder text = new StringBuilder();
+
+    /** Each row is written once. This has the command under which it stands. */
+    private final Map<String, String> written = new HashMap<>();
+
+    @Test
+    void shouldListEveryOptionAsItsHelpDoes() throws IOException {
+        ValidationErrors errors = new ValidationErrors();
+        List<Object> commands = Main.allCommands(new MemoryNetwork(), errors, System.out, System.err, new StopSignal());
+        CommandLine root = Commands.commandLine(new String[0], Map.of(), System.out, System.err, errors, commands);
+        root.getSubcommands().values().forEach(command -> addCommand(command.getCommandSpec()));
+        String page = Files.readString(PAGE);
+        String expected = page.substring(0, page.indexOf(MARKER)) + MARKER + text;
+        if (System.getProperty("docs.update") != null) {
+            Files.writeString(PAGE, expected);
+        }
+
+        assertThat(Files.readString(PAGE))
+                .as("if the help has changed, run `%s`", UPDATE)
+                .isEqualTo(expected);
+    }
+
+    private void addCommand(CommandSpec command) {
+        if (!command.subcommands().isEmpty()) {
+            command.subcommands().values().forEach(each -> addCommand(each.getCommandSpec()));
+            return;
+        }
+        String name = command.qualifiedName().substring("rafthttp ".length());
+        text.append("\n## " + name + "\n\n" + prose(command.usageMessage().description()) + "\n");
+        List<ArgSpec> ungrouped = new ArrayList<>(command.positionalParameters());
+        command.options().stream()
+                .filter(option -> option.group() == null && !COMMON.contains(option.longestName()))
+                .forEach(ungrouped::add);
+        addTable(name, ungrouped);
+        for (ArgGroupSpec group : command.argGroups().stream()
+                .sorted(Comparator.comparing(ArgGroupSpec::order))
+                .toList()) {
+            text.append("\n### " + group.heading().replace("%n", "").replace(":", "") + "\n");
+            addTable(name, group.allOptionsNested());
+        }
+        Map<String, String> statuses = command.usageMessage().exitCodeList();
+        if (!statuses.isEmpty()) {
+            text.append(statuses.entrySet().stream()
+                    .map(status -> "**" + status.getKey() + "** " + prose(status.getValue()))
+                    .collect(Collectors.joining("; ", "\nExit status: ", ".\n")));
+        }
+    }
+
+    private void addTable(String command, List<? extends ArgSpec> arguments) {
+        StringBuilder rows = new StringBuilder();
+        Map<String, List<String>> shared = new LinkedHashMap<>();
+        for (ArgSpec argument :
+                arguments.stream().filter(each -> !each.hidden()).toList()) {
+            String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
+            String value = argument.isOption() && argument.arity().min() > 0 ? " " + prose(argument.paramLabel()) : "";
+            String row = "| `" + name + "`" + value + " | " + prose(argument.description()) + " |\n";
+            String first = written.putIfAbsent(row, command);
+            if (first == null) {
+                rows.append(row);
+            } else {
+                shared.computeIfAbsent(first, each -> new ArrayList<>()).add("`" + name + "`");
+            }
+        }
+        if (!rows.isEmpty()) {
+            text.append("\n| Option | Description |\n|---|---|\n").append(rows);
+        }
+        shared.forEach((first, names) -> text.append(
+                "\nAs for [" + first + "](#" + first.replace(' ', '-') + "): " + String.join(", ", names) + ".\n"));
+    }
+
+    /** Help text as Markdown, with options and URLs as code. */
+    private static String prose(String... lines) {
+        return String.join(" ", lines)
+                .replace("%n", " ")
+                .replace("%%", "%")
+                .replace("|", "\\|")
+                .replace("<", "&lt;")
+                .replaceAll("(?<![\\w-])--[a-z][a-z-]*|https?(\\(s\\))?://[\\w.:/]*\\w", "`$0`");
+    }
+}
