@@ -16,9 +16,9 @@ class EtcdIT {
     static final RaftRelay RELAY = RaftRelay.between("a", "b", "c");
 
     @BeforeAll
-    static void startMembers(@TempDir Path folder) throws IOException {
+    static void startMembers(@TempDir Path directory) throws IOException {
         for (String member : RELAY.members()) {
-            RELAY.startEtcd(member, folder);
+            RELAY.startEtcd(member, directory);
         }
     }
 

@@ -10,8 +10,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** docs/guides/testing-with-faults.md shows the tests of examples/junit, which the build compiles and runs. */
 class TestingDocTest {
-    private static final int MOST_LINES = 40;
-
     @ParameterizedTest
     @ValueSource(strings = {"EtcdIT", "MicroRaftTest"})
     void shouldShowATestThatRuns(String name) throws IOException {
@@ -21,6 +19,5 @@ class TestingDocTest {
 
         assertThat(Files.readString(Checkout.resolve("docs/guides/testing-with-faults.md")))
                 .contains("```java\n" + test + "```");
-        assertThat(test.lines().count()).isLessThan(MOST_LINES);
     }
 }

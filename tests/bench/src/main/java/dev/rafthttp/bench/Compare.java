@@ -1,28 +1,19 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.bench.compare.Runner;
-import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.bench.compare.Comparison;
 import dev.rafthttp.bench.compare.Contender;
 import dev.rafthttp.bench.compare.GoPeer;
 import dev.rafthttp.bench.compare.Program;
+import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.compare.SlowLink;
 import dev.rafthttp.bench.compare.Target;
 import dev.rafthttp.bench.compare.Variant;
-import dev.rafthttp.bench.compare.WarmProgram;
 import dev.rafthttp.bench.link.Carrier;
-import dev.rafthttp.bench.load.Capture;
 import dev.rafthttp.bench.measure.Lines;
-import dev.rafthttp.testkit.Checkout;
-import dev.rafthttp.testkit.Jvm;
-import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -93,18 +84,17 @@ final class Compare implements Callable<Integer> {
     @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
     private boolean quick;
 
-    
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         PrintWriter out = spec.commandLine().getOut();
         List<Scenario> scenarios = scenarios();
         checkPeers();
-        Runner runner = new Runner(javaOptions, rounds, capture, quick, spec.commandLine().getErr());
-List<Program> programs = runner.programs(scenarios, peers, before);
+        Runner runner = new Runner(
+                javaOptions, rounds, capture, quick, spec.commandLine().getErr());
+        List<Program> programs = runner.programs(scenarios, peers, before);
         List<String> names = programs.stream().map(Program::name).toList();
-        
+
         estimate(scenarios, programs);
         out.printf("%s; %s%n%n", runner.machine(programs), command());
         out.println(Comparison.header(names));
@@ -172,5 +162,4 @@ List<Program> programs = runner.programs(scenarios, peers, before);
         return "`bin/rafthttp-bench "
                 + String.join(" ", spec.root().commandLine().getParseResult().originalArgs()) + "`";
     }
-
 }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
             Writes.class,
             Codecs.class,
             Compare.class,
-Report.class
+            Report.class
         },
         mixinStandardHelpOptions = true)
 final class Main {

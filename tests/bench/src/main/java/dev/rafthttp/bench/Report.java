@@ -1,6 +1,5 @@
 package dev.rafthttp.bench;
 
-import java.util.Objects;
 import static dev.rafthttp.bench.report.Chart.Better.HIGHER;
 import static dev.rafthttp.bench.report.Chart.Better.LOWER;
 
@@ -25,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -81,7 +81,7 @@ final class Report implements Callable<Integer> {
 
         String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". Medians of " + rounds + " rounds."
                 + (quick ? " **Run with `--quick`: the numbers mean nothing.**" : "");
-        String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md"));
+        String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
         new Page(template, run, charts).write(docs);
         return 0;
     }
@@ -119,19 +119,30 @@ final class Report implements Callable<Integer> {
 
     private void measureStores(PrintWriter progress) throws IOException, InterruptedException {
         WriteRuns runs = new WriteRuns(List.of(WRITERS), 128, quick ? 1 : 3, rounds, quick ? 0 : 15);
-        Map<WriteRuns.Case, Sample> java = runs.measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), progress);
-        add("store-java", "Writes per second, MicroRaft store", HIGHER, List.of(
-                new Bar("rafthttp", true, rate(java, StoreKind.MICRORAFT)),
-                new Bar("gRPC", false, rate(java, StoreKind.MICRORAFT_GRPC))));
-        Map<WriteRuns.Case, Sample> go = runs.measure(List.of(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD, StoreKind.GO_POST), progress);
-        add("store-go", "Writes per second, Go store", HIGHER, List.of(
-                new Bar("sidecars", true, rate(go, StoreKind.GO_SIDECAR)),
-                new Bar("etcd", false, rate(go, StoreKind.GO_ETCD)),
-                new Bar("one POST per message", false, rate(go, StoreKind.GO_POST))));
+        Map<WriteRuns.Case, Sample> java =
+                runs.measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), progress);
+        add(
+                "store-java",
+                "Writes per second, MicroRaft store",
+                HIGHER,
+                List.of(
+                        new Bar("rafthttp", true, rate(java, StoreKind.MICRORAFT)),
+                        new Bar("gRPC", false, rate(java, StoreKind.MICRORAFT_GRPC))));
+        Map<WriteRuns.Case, Sample> go =
+                runs.measure(List.of(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD, StoreKind.GO_POST), progress);
+        add(
+                "store-go",
+                "Writes per second, Go store",
+                HIGHER,
+                List.of(
+                        new Bar("sidecars", true, rate(go, StoreKind.GO_SIDECAR)),
+                        new Bar("etcd", false, rate(go, StoreKind.GO_ETCD)),
+                        new Bar("one POST per message", false, rate(go, StoreKind.GO_POST))));
     }
 
     private static double rate(Map<WriteRuns.Case, Sample> medians, StoreKind kind) {
-        return Objects.requireNonNull(medians.get(new WriteRuns.Case(WRITERS, kind))).writesASecond();
+        return Objects.requireNonNull(medians.get(new WriteRuns.Case(WRITERS, kind)))
+                .writesASecond();
     }
 
     private void add(String id, String title, Chart.Better better, List<Bar> bars) {
@@ -141,9 +152,15 @@ final class Report implements Callable<Integer> {
     /** A bar for each program that has taken part. */
     private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
         List<Bar> bars = new ArrayList<>();
-        comparison.median("rafthttp", Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar(ourLabel, true, value)));
-        comparison.median("no-compression", Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));
-        comparison.median("rafthttp", Carrier.SIDECAR, metric).ifPresent(value -> bars.add(new Bar("two sidecars", true, value)));
+        comparison
+                .median("rafthttp", Carrier.RAFTHTTP, metric)
+                .ifPresent(value -> bars.add(new Bar(ourLabel, true, value)));
+        comparison
+                .median("no-compression", Carrier.RAFTHTTP, metric)
+                .ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));
+        comparison
+                .median("rafthttp", Carrier.SIDECAR, metric)
+                .ifPresent(value -> bars.add(new Bar("two sidecars", true, value)));
         bars.addAll(otherBars(comparison, metric));
         return bars;
     }
@@ -151,8 +168,13 @@ final class Report implements Callable<Integer> {
     private static List<Bar> otherBars(Comparison comparison, Metric metric) {
         List<Bar> bars = new ArrayList<>();
         for (Map.Entry<String, String> label : List.of(
-                Map.entry("go", "etcd"), Map.entry("go-3.4", "etcd 3.4"), Map.entry("grpc", "gRPC"), Map.entry("tcp", "bare TCP"))) {
-            comparison.median(label.getKey(), Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar(label.getValue(), false, value)));
+                Map.entry("go", "etcd"),
+                Map.entry("go-3.4", "etcd 3.4"),
+                Map.entry("grpc", "gRPC"),
+                Map.entry("tcp", "bare TCP"))) {
+            comparison
+                    .median(label.getKey(), Carrier.RAFTHTTP, metric)
+                    .ifPresent(value -> bars.add(new Bar(label.getValue(), false, value)));
         }
         return bars;
     }

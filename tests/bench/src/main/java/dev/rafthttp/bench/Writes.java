@@ -1,17 +1,10 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.bench.writes.WriteRuns;
-import dev.rafthttp.bench.compare.Build;
-import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.writes.Sample;
-import dev.rafthttp.bench.writes.Store;
 import dev.rafthttp.bench.writes.StoreKind;
-import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.bench.writes.WriteRuns;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -66,11 +59,10 @@ final class Writes implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
-        print(new WriteRuns(writers, size, seconds, rounds, warmUpSeconds).measure(kinds, spec.commandLine().getErr()));
-return 0;
+        print(new WriteRuns(writers, size, seconds, rounds, warmUpSeconds)
+                .measure(kinds, spec.commandLine().getErr()));
+        return 0;
     }
-
-    
 
     private void print(Map<WriteRuns.Case, Sample> medians) {
         PrintWriter out = spec.commandLine().getOut();
@@ -79,6 +71,4 @@ return 0;
         medians.forEach((row, sample) -> out.println(row.line(sample)));
         out.flush();
     }
-
-    
 }

@@ -1,6 +1,5 @@
 package dev.rafthttp.bench.compare;
 
-import java.util.Set;
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Metric;
@@ -11,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Collects the numbers that the programs print in one scenario, and makes the scenario's rows of the table. */
@@ -19,9 +19,9 @@ public final class Comparison {
     public static final String BEFORE = "before";
 
     /** What not every command, build and system measures. */
-private static final Set<Metric> OPTIONAL = Set.of(Metric.WIRE, Metric.RESIDENT, Metric.SIDECAR_RESIDENT);
+    private static final Set<Metric> OPTIONAL = Set.of(Metric.WIRE, Metric.RESIDENT, Metric.SIDECAR_RESIDENT);
 
-private final Scenario scenario;
+    private final Scenario scenario;
     private final List<String> programs;
 
     /** For each program and number, the median of each round. */
@@ -67,8 +67,8 @@ private final Scenario scenario;
     public void add(String program, Carrier carrier, List<String> lines) {
         List<Metric> needed = Row.metrics(scenario, carrier);
         Set<Metric> metrics = EnumSet.copyOf(OPTIONAL);
-metrics.addAll(needed);
-for (Metric metric : metrics) {
+        metrics.addAll(needed);
+        for (Metric metric : metrics) {
             List<Double> values = lines.stream()
                     .map(metric::in)
                     .filter(value -> value.isPresent())
@@ -103,10 +103,11 @@ for (Metric metric : metrics) {
 
     /** The median of a program's rounds. Empty if it has not taken part, or has not measured that. */
     public OptionalDouble median(String program, Carrier carrier, Metric metric) {
-        return medianOf(rounds.getOrDefault(new Source(program, carrier), Map.of()).getOrDefault(metric, List.of()));
+        return medianOf(
+                rounds.getOrDefault(new Source(program, carrier), Map.of()).getOrDefault(metric, List.of()));
     }
 
-private String row(Row row) {
+    private String row(Row row) {
         StringBuilder cells = new StringBuilder("| " + row.title() + " | ");
         cells.append(number(medianOf(values(programs.get(0), row)))).append(" |");
         for (String other : programs.subList(1, programs.size())) {

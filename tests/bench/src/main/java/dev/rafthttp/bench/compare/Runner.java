@@ -69,10 +69,10 @@ public record Runner(
     }
 
     /** Runs the rounds, each run in a new process. */
-    public Comparison run(Scenario scenario, List<Program> programs)
-            throws IOException, InterruptedException {
+    public Comparison run(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
         List<Contender> contenders = Contender.of(scenario, programs);
-        Comparison comparison = new Comparison(scenario, programs.stream().map(Program::name).toList());
+        Comparison comparison =
+                new Comparison(scenario, programs.stream().map(Program::name).toList());
         for (int round = 0; round < scenario.rounds(rounds); round++) {
             for (Contender contender : contenders) {
                 List<String> arguments = new ArrayList<>(scenario.arguments(quick));
@@ -85,10 +85,10 @@ public record Runner(
     }
 
     /** Runs the rounds. All processes live until the last round has ended, and only one of them works at a time. */
-    public Comparison runInShort(Scenario scenario, List<Program> programs)
-            throws IOException, InterruptedException {
+    public Comparison runInShort(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
         List<Contender> contenders = Contender.of(scenario, programs);
-        Comparison comparison = new Comparison(scenario, programs.stream().map(Program::name).toList());
+        Comparison comparison =
+                new Comparison(scenario, programs.stream().map(Program::name).toList());
         List<WarmProgram> warm = new ArrayList<>();
         try {
             for (Contender contender : contenders) {
@@ -132,6 +132,7 @@ public record Runner(
                 String.join(" ", javaOptions),
                 peers);
     }
+
     private List<String> options(Scenario scenario, Contender contender) {
         List<String> options = new ArrayList<>(contender.options());
         if (scenario.isReplay() && contender.program().isGo()) {
@@ -163,5 +164,4 @@ public record Runner(
         command.addAll(List.of("-cp", classPath, MAIN));
         return command;
     }
-
 }

@@ -1,6 +1,5 @@
 package dev.rafthttp.bench.compare;
 
-import dev.rafthttp.bench.link.Carrier;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -128,7 +127,8 @@ public enum Scenario {
             return isCompressed();
         }
         if (isCompressed()) {
-            return this == REPLAY || (this == REPLAY_100MBIT && GoPeer.find(peer).isPresent());
+            return this == REPLAY
+                    || (this == REPLAY_100MBIT && GoPeer.find(peer).isPresent());
         }
         return !isOursAlone();
     }

@@ -1,7 +1,7 @@
 package dev.rafthttp.bench.compare;
 
-import dev.rafthttp.bench.measure.ResidentMemory;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.ResidentMemory;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import java.io.BufferedReader;
@@ -60,7 +60,7 @@ public final class WarmProgram implements AutoCloseable {
         input.flush();
         List<String> lines = untilReady();
         lines.addAll(ResidentMemory.lines(process.process().toHandle()));
-lines.forEach(shown);
+        lines.forEach(shown);
         return lines;
     }
 

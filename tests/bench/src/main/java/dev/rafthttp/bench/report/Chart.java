@@ -37,21 +37,26 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
 
     /** The same numbers as the picture, for readers without pictures. */
     String altText() {
-        return title + ": " + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));
+        return title + ": "
+                + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));
     }
 
     /** A table row for each of our bars that the best other transport beats by more than the noise. */
     List<String> losses() {
         Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
-        Optional<Bar> rival = bars.stream()
-                .filter(bar -> !bar.isOurs())
-                .max(better == Better.HIGHER ? byValue : byValue.reversed());
+        Optional<Bar> rival =
+                bars.stream().filter(bar -> !bar.isOurs()).max(better == Better.HIGHER ? byValue : byValue.reversed());
         return rival.stream()
                 .flatMap(best -> bars.stream()
                         .filter(bar -> bar.isOurs() && isBehind(bar, best))
                         .map(bar -> Lines.format(
                                 "| %s | %s: %s | %s: %s | %.2f × |",
-                                title, bar.label(), bar.number(), best.label(), best.number(), bar.value() / best.value())))
+                                title,
+                                bar.label(),
+                                bar.number(),
+                                best.label(),
+                                best.number(),
+                                bar.value() / best.value())))
                 .toList();
     }
 
@@ -69,8 +74,7 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
                 <rect width="100%%" height="100%%" fill="#fff"/>
                 <text x="8" y="20" font-size="15" font-weight="bold">%3$s</text>
                 <text x="8" y="38" fill="#616161">%4$s is better</text>
-                """,
-                WIDTH, TOP + ROW * bars.size() + 4, title, better == Better.HIGHER ? "Higher" : "Lower"));
+                """, WIDTH, TOP + ROW * bars.size() + 4, title, better == Better.HIGHER ? "Higher" : "Lower"));
         int y = TOP;
         for (Bar bar : bars) {
             long length = Math.max(1, Math.round(LONGEST_BAR * bar.value() / largest));
@@ -80,9 +84,16 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
                     <rect x="%d" y="%d" width="%d" height="18" fill="%s"/>
                     <text x="%d" y="%d">%s</text>
                     """,
-                    LABEL_WIDTH - 8, y + 14, bar.label(),
-                    LABEL_WIDTH, y, length, bar.isOurs() ? "#3f51b5" : "#b0bec5",
-                    LABEL_WIDTH + length + 6, y + 14, bar.number()));
+                    LABEL_WIDTH - 8,
+                    y + 14,
+                    bar.label(),
+                    LABEL_WIDTH,
+                    y,
+                    length,
+                    bar.isOurs() ? "#3f51b5" : "#b0bec5",
+                    LABEL_WIDTH + length + 6,
+                    y + 14,
+                    bar.number()));
             y += ROW;
         }
         return svg.append("</svg>\n").toString();

@@ -27,7 +27,9 @@ public record Page(String template, String run, List<Chart> charts) {
     public void write(Path docs) throws IOException {
         Map<String, String> values = new HashMap<>();
         values.put("run", run);
-        values.put("losses", charts.stream().flatMap(chart -> chart.losses().stream()).collect(Collectors.joining("\n")));
+        values.put(
+                "losses",
+                charts.stream().flatMap(chart -> chart.losses().stream()).collect(Collectors.joining("\n")));
         charts.forEach(chart -> values.put(chart.id(), "![" + chart.altText() + "](../" + file(chart) + ")"));
         String text = PLACEHOLDER.matcher(template).replaceAll(found -> {
             String value = values.get(found.group(1));

@@ -22,7 +22,8 @@ import java.util.Map;
  */
 public record WriteRuns(List<Integer> writers, int size, int seconds, int rounds, int warmUpSeconds) {
     /** The median of the rounds for each case. */
-    public Map<Case, Sample> measure(List<StoreKind> kinds, PrintWriter progress) throws IOException, InterruptedException {
+    public Map<Case, Sample> measure(List<StoreKind> kinds, PrintWriter progress)
+            throws IOException, InterruptedException {
         if (kinds.contains(StoreKind.GO_SIDECAR)) {
             new Build(Checkout.root()).makeSidecar();
         }
@@ -41,7 +42,8 @@ public record WriteRuns(List<Integer> writers, int size, int seconds, int rounds
         }
     }
 
-    private Map<Case, Sample> runRounds(Map<StoreKind, Store> stores, PrintWriter progress) throws IOException, InterruptedException {
+    private Map<Case, Sample> runRounds(Map<StoreKind, Store> stores, PrintWriter progress)
+            throws IOException, InterruptedException {
         Map<Case, List<Sample>> samples = new LinkedHashMap<>();
         for (int round = 0; round < rounds; round++) {
             for (int number : writers) {

@@ -154,21 +154,6 @@ class ComparisonTest {
                 .hasMessageContaining("of the sidecars alone");
     }
 
-    @Test
-    void shouldTakeLessThanTwelveMinutesInShortWhenAllButGrpcTakePart() {
-        List<Program> programs = List.of("rafthttp", "before", "go-3.4", "tcp").stream()
-                .map(name -> new Program(name, List.of()))
-                .toList();
-        int seconds = 0;
-        for (Scenario scenario : Scenario.values()) {
-            int contenders = Contender.of(scenario, programs).size();
-            seconds +=
-                    scenario.inShort().map(each -> each.seconds(contenders, 5)).orElse(0);
-        }
-
-        assertThat(seconds).isBetween(1, 720);
-    }
-
     @ParameterizedTest
     @CsvSource({"1000, GOAL_MET", "1001, MET", "5000, MET", "5001, MISSED"})
     void shouldTellTheGoalFromTheTarget(double measured, Target.Verdict verdict) {

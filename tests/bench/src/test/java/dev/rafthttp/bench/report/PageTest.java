@@ -1,12 +1,12 @@
 package dev.rafthttp.bench.report;
 
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.bench.report.Chart.Bar;
 import dev.rafthttp.bench.report.Chart.Better;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,15 +14,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PageTest {
     private static final List<Bar> BARS = List.of(
-            new Bar("library", true, 105), new Bar("sidecar", true, 400), new Bar("etcd", false, 200), new Bar("tcp", false, 100));
+            new Bar("library", true, 105),
+            new Bar("sidecar", true, 400),
+            new Bar("etcd", false, 200),
+            new Bar("tcp", false, 100));
 
     @TempDir
     private Path docs;
 
     @Test
     void shouldListOnlyWhatTheBestAlternativeClearlyBeats() {
-        assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses()).containsExactly("| µs | sidecar: 400 | tcp: 100 | 4.00 × |");
-        assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses()).containsExactly("| MB/s | library: 105 | etcd: 200 | 0.53 × |");
+        assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses())
+                .containsExactly("| µs | sidecar: 400 | tcp: 100 | 4.00 × |");
+        assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses())
+                .containsExactly("| MB/s | library: 105 | etcd: 200 | 0.53 × |");
     }
 
     @Test
@@ -39,7 +44,8 @@ class PageTest {
 
     @Test
     void shouldWriteNothingWhenAChartIsMissing() {
-        assertThatThrownBy(() -> new Page("{{b}}", "today", List.of()).write(docs)).hasMessageContaining("{{b}}");
+        assertThatThrownBy(() -> new Page("{{b}}", "today", List.of()).write(docs))
+                .hasMessageContaining("{{b}}");
         assertThat(docs).isEmptyDirectory();
     }
 }
