@@ -312,7 +312,7 @@ public final class JettyRaftTransport implements RaftTransport {
          * {@link #snapshots} if that is a {@link FileSnapshotStore}; otherwise peers send each snapshot as one request.
          */
         public Builder snapshotUploads(FileSnapshotStore store) {
- uploads = Objects.requireNonNull(store, "store");
+            uploads = Objects.requireNonNull(store, "store");
             return this;
         }
 

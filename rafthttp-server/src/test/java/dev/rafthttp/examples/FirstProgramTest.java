@@ -10,15 +10,18 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The program in the README is the one that is compiled and run here. */
+/** The program in the README and the tutorial is the one that is compiled and run here. */
 class FirstProgramTest {
 
-    @Test
-    void shouldShowTheProgramThatCompiles() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"README.md", "docs/getting-started/library.md"})
+    void shouldShowTheProgramThatCompiles(String page) throws IOException {
         String source = Files.readString(Path.of("src/test/java/dev/rafthttp/examples/FirstProgram.java"));
 
-        assertThat(Files.readString(Checkout.resolve("README.md")))
+        assertThat(Files.readString(Checkout.resolve(page)))
                 .contains("```java\n" + source.substring(source.indexOf("import ")) + "```");
     }
 

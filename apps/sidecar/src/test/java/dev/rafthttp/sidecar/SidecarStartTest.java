@@ -83,10 +83,10 @@ class SidecarStartTest extends SidecarFixture {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
-                    .withMessage(
-                            "--snapshot-dir \"" + snapshots + "\": expected a directory that no other process uses, but "
-                                    + snapshots.toRealPath() + " is in use by the sidecar of member a, process "
-                                    + ProcessHandle.current().pid());
+                    .withMessage("--snapshot-dir \"" + snapshots
+                            + "\": expected a directory that no other process uses, but "
+                            + snapshots.toRealPath() + " is in use by the sidecar of member a, process "
+                            + ProcessHandle.current().pid());
 
             assertThat(peer.wasDialled()).isFalse();
         }

@@ -21,7 +21,8 @@ record UploadFolder(Path path, boolean isTemporary) {
         try {
             return new UploadFolder(Files.createTempDirectory("rafthttp-uploads-"), true);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot make a temporary directory for uploads; set uploadDirectory: " + e, e);
+            throw new UncheckedIOException(
+                    "cannot make a temporary directory for uploads; set uploadDirectory: " + e, e);
         }
     }
 

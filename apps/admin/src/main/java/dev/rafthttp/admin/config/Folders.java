@@ -54,7 +54,8 @@ public final class Folders implements AutoCloseable {
             return lock.folder();
         } catch (DirectoryInUseException e) {
             throw new CannotRunException(
-                    option + " \"" + folder + "\": expected a directory that no other process uses, but " + e.getMessage(),
+                    option + " \"" + folder + "\": expected a directory that no other process uses, but "
+                            + e.getMessage(),
                     e);
         } catch (IOException e) {
             throw new CannotRunException(

@@ -30,6 +30,14 @@ class ReplicatedListTest {
     }
 
     @Test
+    void shouldShowTheWholeProgramInTheTutorial() throws IOException {
+        String source = Files.readString(Checkout.resolve(PROGRAM));
+
+        assertThat(Files.readString(Checkout.resolve("docs/getting-started/library.md")))
+                .contains("```java\n" + source.substring(source.indexOf("import ")) + "```");
+    }
+
+    @Test
     void shouldPrintTheListOfTheFourthMemberWhenTheProgramRuns() throws InterruptedException {
         PrintStream stdout = System.out;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();

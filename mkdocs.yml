@@ -1,0 +1,92 @@
+# .ci/site builds it with the Javadoc; mkdocs serve previews the pages alone.
+site_name: rafthttp
+site_description: A Raft peer transport for the JVM that speaks etcd's wire format
+docs_dir: !ENV [DOCS_DIR, docs]
+site_dir: target/site
+# So that the site can be read from disk too.
+use_directory_urls: false
+
+theme:
+  name: material
+  font: false
+  icon:
+    logo: material/lan
+  features: [navigation.tabs, navigation.footer, content.code.copy]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+extra_css: [site.css]
+
+markdown_extensions:
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The same anchors as on GitHub.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+exclude_docs: /api/
+not_in_nav: |
+  /adr/0*.md
+  /javadoc/
+
+nav:
+  - Getting started:
+      - Overview: index.md
+      - Library: getting-started/library.md
+      - Sidecar: getting-started/sidecar.md
+      - Relay: getting-started/relay.md
+  - Guides:
+      - Integrate:
+          - guides/library.md
+          - guides/microraft.md
+          - guides/your-raft-library.md
+          - guides/groups.md
+          - guides/snapshots.md
+          - guides/example-node.md
+      - Deploy:
+          - guides/installation.md
+          - guides/sidecar.md
+          - guides/relay.md
+          - guides/tls.md
+          - guides/proxies.md
+          - guides/compression.md
+          - guides/kubernetes.md
+      - Operate:
+          - guides/monitoring.md
+          - guides/operations.md
+          - guides/troubleshooting.md
+          - guides/traces.md
+      - Test:
+          - guides/testing-with-faults.md
+          - guides/safety-checker.md
+  - Reference:
+      - reference/options.md
+      - reference/http-api.md
+      - reference/javadoc.md
+      - reference/metrics.md
+      - reference/log-messages.md
+      - reference/raft-status.md
+      - reference/protocol.md
+      - reference/conformance.md
+      - reference/verify-node.md
+      - reference/versioning.md
+      - reference/glossary.md
+  - Design:
+      - design/architecture.md
+      - design/guarantees.md
+      - design/security.md
+      - design/benchmarks.md
+      - design/comparison.md
+      - design/compatibility.md
+      - design/testing.md
+      - design/cluster-tests.md
+      - design/releasing.md
+      - adr/README.md
