@@ -55,7 +55,7 @@ public record IdentityLookup(
      * Asks until it knows, and logs what it waits for.
      *
      * @return empty if the latch has reached 0 first
-     * @throws StateFileException if the state cannot be read, or is that of another relay
+     * @throws dev.rafthttp.admin.state.StateFileException if the state cannot be read, or is that of another relay
      */
     public Optional<Identity> await(CountDownLatch stop) throws InterruptedException {
         Optional<Identity> kept = new ClusterFile(stateDir).identity(local, cluster);
