@@ -163,6 +163,7 @@
                 <licenseMerge>Apache-2.0|Apache 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
                 <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
                 <licenseMerge>EPL-2.0|EPL 2.0|Eclipse Public License - v 2.0</licenseMerge>
+                <licenseMerge>MIT|The MIT License</licenseMerge>
                 <licenseMerge>CC0-1.0|Public Domain, per Creative Commons CC0</licenseMerge>
                 <licenseMerge>GPL-2.0 with classpath exception|GPL2 w/ CPE</licenseMerge>
               </licenseMerges>
