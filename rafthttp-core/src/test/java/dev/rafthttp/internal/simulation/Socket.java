@@ -91,6 +91,8 @@ final class Socket implements StreamSink, InboundStream {
                 && !flipsNext
                 && !hasFlipped
                 && !other.silenced
+                // A large message takes many round trips through a small window.
+                && !writing.hasRemaining()
                 && Math.max(lastDue, other.lastDue) <= world.now() + latency;
     }
 
