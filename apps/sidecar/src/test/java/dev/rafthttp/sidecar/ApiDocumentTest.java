@@ -207,8 +207,10 @@ class ApiDocumentTest extends SidecarFixture {
         assertThat(exercise("get /v1/faults", "/v1/faults")).isEqualTo(200);
         assertThat(exercise("delete /v1/faults", "/v1/faults")).isEqualTo(204);
         String rate = "/v1/snapshot-rate";
-        assertThat(exercise("put " + rate, rate, json, utf8("{\"bytesPerSecond\":50000000}")))
-                .isEqualTo(200);
+        for (String valid : List.of("50000000", "50000000.0", "5e7")) {
+            assertThat(exercise("put " + rate, rate, json, utf8("{\"bytesPerSecond\":" + valid + "}")))
+                    .isEqualTo(200);
+        }
         for (String invalid : List.of("1", "-1", "\"65536\"", "65536.5", "null", "0,\"x\":1", "1" + "0".repeat(20))) {
             assertThat(exercise("put " + rate, rate, json, utf8("{\"bytesPerSecond\":" + invalid + "}")))
                     .isEqualTo(400);

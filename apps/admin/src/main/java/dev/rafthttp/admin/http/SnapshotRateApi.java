@@ -2,6 +2,7 @@ package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import dev.rafthttp.internal.config.TransportConfig;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -10,6 +11,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
 
 /** {@code GET} and {@code PUT /v1/snapshot-rate}: the limit for snapshots that are sent, until the next start. Any thread. */
 public final class SnapshotRateApi {
@@ -50,14 +52,24 @@ public final class SnapshotRateApi {
     }
 
     private static long parse(JsonObject body) {
-        JsonElement value = body.get("bytesPerSecond");
-        if (body.size() != 1
-                || value == null
-                || !value.toString().matches("\\d{1,18}")
-                || value.getAsLong() > MAX_RATE
-                || TransportConfig.errorInSnapshotRate(value.getAsLong()).isPresent()) {
+        long rate = body.size() == 1 ? wholeNumber(body.get("bytesPerSecond")) : -1;
+        if (rate < 0
+                || rate > MAX_RATE
+                || TransportConfig.errorInSnapshotRate(rate).isPresent()) {
             throw new IllegalArgumentException("expected " + FORM + ", not " + body);
         }
-        return value.getAsLong();
+        return rate;
+    }
+
+    /** As in JSON Schema, {@code 5.0} and {@code 5e6} are integers. Returns -1 for anything else. */
+    private static long wholeNumber(@Nullable JsonElement value) {
+        if (!(value instanceof JsonPrimitive number && number.isNumber())) {
+            return -1;
+        }
+        try {
+            return number.getAsBigDecimal().longValueExact();
+        } catch (ArithmeticException | NumberFormatException notWhole) {
+            return -1;
+        }
     }
 }
