@@ -1270,6 +1270,11 @@ components:
     Count:
       type: integer
       minimum: 0
+    Retries:
+      description: How often a snapshot transfer was retried, by reason, as in the status.
+      type: object
+      additionalProperties:
+        $ref: "#/components/schemas/Count"
     Frames:
       description: |
         Frames. Each is a big-endian u64 length, and that many bytes of raftpb.Message. In a group there is a header before the
@@ -1873,10 +1878,7 @@ components:
               type: number
               minimum: 0
             retries:
-              description: By reason, as in the status.
-              type: object
-              additionalProperties:
-                $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Retries"
             lastError:
               description: The cause of the last retry.
               type: string
@@ -1909,10 +1911,7 @@ components:
               type: number
               minimum: 0
             retries:
-              description: By reason, as in the status.
-              type: object
-              additionalProperties:
-                $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Retries"
             lastError:
               description: The cause of the last retry.
               type: string
@@ -2452,8 +2451,8 @@ components:
           description: The snapshots with data that are being sent to the peer or received from it, the oldest first.
           type: array
           items:
-            $ref: "#/components/schemas/SnapshotProgress"
-    SnapshotProgress:
+            $ref: "#/components/schemas/SnapshotTransfer"
+    SnapshotTransfer:
       type: object
       required: [direction, term, index, state, bytes, bytesPerSecond, retries]
       additionalProperties: false
