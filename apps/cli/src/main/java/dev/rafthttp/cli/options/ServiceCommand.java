@@ -51,7 +51,9 @@ public abstract class ServiceCommand implements Callable<Integer> {
             service.start();
             Systemd.notifyReady();
             stop.await();
-            LOG.info("told to stop; requests and messages in progress may take {} to finish", service.grace());
+            LOG.info(
+                    "told to stop; requests and messages in progress may take {} ms to finish",
+                    service.grace().toMillis());
         }
         return service.exitStatus();
     }
