@@ -271,7 +271,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /** The directory, by its real path. The transport also keeps the files {@code upload-*} of unfinished snapshots there. */
-    public Path folder() {
+    public Path directory() {
         return folder;
     }
 

@@ -175,7 +175,7 @@ class SnapshotUploadIT {
         assertThat(outcome).succeedsWithin(PATIENCE);
         assertThat(followerRaft.processed()).hasSize(1);
         assertThat(Files.mismatch(file, store.path(1, 7))).isEqualTo(-1);
-        assertThat(store.folder().toFile().list()).hasSize(1);
+        assertThat(store.directory().toFile().list()).hasSize(1);
         assertReported(reports);
     }
 
@@ -315,7 +315,7 @@ class SnapshotUploadIT {
 
         assertThat(data.position()).isZero();
         assertThat(data.isClosed()).isTrue();
-        assertThat(store.folder()).isEmptyDirectory();
+        assertThat(store.directory()).isEmptyDirectory();
         assertReported(FAILURE);
     }
 

@@ -50,7 +50,7 @@ final class UploadFolder {
     /** Each sender has files of its own, so that no member can alter another's upload. */
     Path pathOf(MemberId sender, Offer offer) {
         String group = offer.group() == Envelope.NO_GROUP ? "" : "group-" + HEX.toHexDigits(offer.group()) + "-";
-        return store.folder()
+        return store.directory()
                 .resolve("upload-" + HEX.toHexDigits(sender.value()) + "-" + group + HEX.toHexDigits(offer.term()) + "-"
                         + HEX.toHexDigits(offer.index()) + ".part");
     }
@@ -62,7 +62,7 @@ final class UploadFolder {
 
     /** Deletes what a crash has left in the middle of a hand-over. */
     void deleteTaken() throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(store.folder(), "upload-*" + TAKEN_SUFFIX)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(store.directory(), "upload-*" + TAKEN_SUFFIX)) {
             for (Path file : files) {
                 Files.deleteIfExists(file);
             }
@@ -128,7 +128,7 @@ final class UploadFolder {
     /** The oldest first. */
     private List<Unused> unused() throws IOException {
         List<Unused> unused = new ArrayList<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(store.folder())) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(store.directory())) {
             for (Path file : files) {
                 Matcher name = PARTIAL.matcher(file.getFileName().toString());
                 if (name.matches() && !isInUse.test(file)) {

@@ -50,7 +50,7 @@ final class Disk {
 
     List<Path> files() {
         return unchecked(() -> {
-            try (Stream<Path> files = Files.list(store.folder())) {
+            try (Stream<Path> files = Files.list(store.directory())) {
                 return files.sorted().toList();
             }
         });
@@ -66,7 +66,7 @@ final class Disk {
                 left[world.random.nextInt(left.length)] ^= 1;
             }
             unchecked(() ->
-                    Files.write(next.store.folder().resolve(file.getFileName().toString()), left));
+                    Files.write(next.store.directory().resolve(file.getFileName().toString()), left));
         }
         return next;
     }

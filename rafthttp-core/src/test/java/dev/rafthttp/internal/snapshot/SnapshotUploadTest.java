@@ -223,7 +223,7 @@ class SnapshotUploadTest {
     void shouldBeginAgainWhenSeekableDataHasChanged() throws IOException {
         ByteString data = data(1, 10 << 20);
         leave(1, data(2, 9 << 20));
-        Path file = Files.write(receiver.store.folder().resolveSibling("data"), data.toByteArray());
+        Path file = Files.write(receiver.store.directory().resolveSibling("data"), data.toByteArray());
 
         CompletableFuture<Void> outcome = send(1, new SeekableData(Files.newByteChannel(file)), data.size());
         receiver.pass(ofSeconds(1));

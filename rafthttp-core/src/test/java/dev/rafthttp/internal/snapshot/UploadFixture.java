@@ -80,13 +80,13 @@ final class UploadFixture implements AutoCloseable {
     }
 
     List<Path> files() throws IOException {
-        try (Stream<Path> files = Files.list(store.folder())) {
+        try (Stream<Path> files = Files.list(store.directory())) {
             return files.sorted().toList();
         }
     }
 
     @Override
     public void close() throws IOException {
-        store.folder().getFileSystem().close();
+        store.directory().getFileSystem().close();
     }
 }

@@ -20,7 +20,7 @@ public final class SpoolFolder {
     /** Opens a file that has no name, and therefore ends with its channel or the process. */
     FileChannel open() throws IOException {
         // If the process is killed between these two calls, the store removes a file of this name at its start.
-        Path file = Files.createTempFile(store.folder(), "receiving-", ".tmp");
+        Path file = Files.createTempFile(store.directory(), "receiving-", ".tmp");
         try {
             return FileChannel.open(
                     file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
