@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Push streams that are ended by this side, and what their senders see of it. */
-class StreamEndTest {
+class StreamEndIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final UnaryOperator<TransportConfig.Builder> QUICK = builder -> builder.streamTimeout(TIMEOUT)
             .linkHeartbeatInterval(Duration.ofMillis(50))

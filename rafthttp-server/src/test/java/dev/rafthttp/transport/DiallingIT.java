@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member needs to dial from behind proxies: server names, TLS beside a plain listener, and a forward proxy. */
-class DiallingTest {
+class DiallingIT {
     private static final MemberId A = new MemberId(1);
     private static final MemberId B = new MemberId(2);
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);

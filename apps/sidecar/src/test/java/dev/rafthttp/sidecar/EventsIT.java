@@ -9,7 +9,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** {@code GET /v1/events}, over real loopback HTTP. */
-class EventsTest extends SidecarFixture {
+class EventsIT extends SidecarFixture {
     static String next(BufferedReader events, String name) throws IOException {
         String id = "";
         for (String line = events.readLine(); line != null; line = events.readLine()) {

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Two members whose connections are TLS, each with a certificate that the other verifies. */
-class PeerTlsTest {
+class PeerTlsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Messages that Raft forwards with the {@code from} of another member: c sends a what b first took. They go the way of
  * c's own, also where b has no member proxy.
  */
-class ForwardedMessagesTest {
+class ForwardedMessagesIT {
     private static final List<MessageType> FORWARDED =
             List.of(MessageType.MsgProp, MessageType.MsgReadIndex, MessageType.MsgTransferLeader);
     private static final Duration LIMIT = Duration.ofMinutes(1);

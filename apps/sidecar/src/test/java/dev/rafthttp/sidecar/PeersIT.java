@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** {@code /v1/peers}: who is a peer and who has been removed, over real loopback HTTP. */
-class PeersTest extends SidecarFixture {
+class PeersIT extends SidecarFixture {
     private final URI peers = nodeA.resolve("/v1/peers");
 
     private HttpResponse<String> put(URI at, String body) throws Exception {
@@ -79,7 +79,7 @@ class PeersTest extends SidecarFixture {
         b(Optional.empty());
         BufferedReader events = lines(nodeB.resolve("/v1/events"));
 
-        assertThat(EventsTest.next(events, "member-removed")).contains("\"member\":\"b\"");
+        assertThat(EventsIT.next(events, "member-removed")).contains("\"member\":\"b\"");
     }
 
     @Test

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A member with a certificate of the right CA tries to speak, or to respond, for another member. */
-class MemberIdentityTest {
+class MemberIdentityIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String REFUSED = "HTTP/1.1 412 Precondition Failed";
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Unauthenticated clients who open connections without end keep no member out, and cut none off. All come from one address. */
-class CrowdTest {
+class CrowdIT {
     private static final AccessLimits FEW = new AccessLimits(64, 8, Duration.ofMinutes(1), 0, 0);
     private static final int CROWD = 4 * FEW.connections();
 

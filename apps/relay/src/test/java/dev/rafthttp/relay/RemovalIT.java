@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Member b asks for the stream of a, and what listens at the target of a says, or seems to say, that b has been removed. */
-class RemovalTest {
+class RemovalIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Map<String, String> OF_MEMBER =
             Map.of("X-Etcd-Cluster-ID", "cafe", "X-Server-Version", "3.6.0");

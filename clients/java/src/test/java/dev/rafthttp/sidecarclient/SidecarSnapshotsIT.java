@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class SidecarSnapshotsTest {
+class SidecarSnapshotsIT {
     private static final Message MESSAGE = SidecarClientTest.snapshot(9);
 
     private final URI address = FreeUrls.next();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The log lines about errors of the node are limited in number, and name the right thread. */
-class LimitedLinesTest extends SidecarFixture {
+class LimitedLinesIT extends SidecarFixture {
     private final LogLines node = LogLines.named("dev.rafthttp");
 
     @AfterEach

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Transports and peers that come and go leave no thread, socket, buffer or file behind. */
-class LeakTest {
+class LeakIT {
     private static final int CYCLES = 50;
     private static final int WARM_UP = 10;
 
