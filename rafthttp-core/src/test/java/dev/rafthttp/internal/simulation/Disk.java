@@ -65,8 +65,8 @@ final class Disk {
             if (isPowerCut && left.length > 0 && world.chance(2)) {
                 left[world.random.nextInt(left.length)] ^= 1;
             }
-            unchecked(() ->
-                    Files.write(next.store.directory().resolve(file.getFileName().toString()), left));
+            unchecked(() -> Files.write(
+                    next.store.directory().resolve(file.getFileName().toString()), left));
         }
         return next;
     }
