@@ -28,7 +28,7 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
         LOWER
     }
 
-    /** @param isOurs whether it is a form of this project */
+    /** One transport's result. {@code isOurs} marks the forms of this project. */
     public record Bar(String label, boolean isOurs, double value) {
         String number() {
             return Lines.format(value < 10 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value);
