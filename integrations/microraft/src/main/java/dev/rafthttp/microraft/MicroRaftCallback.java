@@ -11,6 +11,7 @@ import io.microraft.RaftNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives for MicroRaft: converts raftpb's messages into MicroRaft's, and gives them to the Raft node. Thread-safe.
+ *
+ * <p>It also starts an election when MicroRaft 0.7 fails to, because a leader interrupted a pre-vote and then fell silent.
  */
 public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftCallback.class);
@@ -28,6 +31,7 @@ public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
     private final Rejections rejections;
     private final Consumer<RemovedMemberException> removed;
     private final Predicate<MemberId> isRemoved;
+    private final AtomicBoolean isWatching = new AtomicBoolean();
     private volatile @Nullable RaftNode node;
 
     /**
@@ -68,10 +72,15 @@ public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
      */
     @Override
     public CompletionStage<Void> process(Message message) throws IOException {
+        RaftNode target = node();
+        // Not in attach: a scheduled task would start the thread of a node that may never run.
+        if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
+            ElectionWatch.start(target);
+        }
         if (message.getType() == MessageType.MsgAppResp && message.getReject()) {
-            rejections.handle(message, node());
+            rejections.handle(message, target);
         } else {
-            node().handle(mapping.read(message));
+            target.handle(mapping.read(message));
         }
         return TAKEN;
     }

@@ -139,7 +139,6 @@ public final class KvNode implements KvStore, AutoCloseable {
         try {
             link.start();
             raft.start().orTimeout(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
-            new ElectionWatch(loop, raft).start();
         } catch (RuntimeException failure) {
             close();
             throw new IllegalStateException("member " + id() + " cannot start", failure);

@@ -1,0 +1,100 @@
+package dev.rafthttp.microraft;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import io.microraft.RaftConfig;
+import io.microraft.RaftEndpoint;
+import io.microraft.RaftNode;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.statemachine.StateMachine;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** One member of three, behind its callback; the test is the others. */
+class ElectionWatchTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final String GROUP = "group";
+    private static final MemberEndpoint ONE = new MemberEndpoint(new MemberId(1));
+    private static final MemberEndpoint LEADER = new MemberEndpoint(new MemberId(2));
+    private static final Message HEARTBEAT = Message.newBuilder()
+            .setType(MessageType.MsgHeartbeat)
+            .setTerm(7)
+            .setFrom(2)
+            .setTo(1)
+            .build();
+
+    private final Queue<MessageType> sent = new ConcurrentLinkedQueue<>();
+    private final RaftpbMapping mapping =
+            new RaftpbMapping(GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
+    private final MicroRaftCallback callback = new MicroRaftCallback(ONE.id(), mapping, removed -> {});
+    private final RaftNode node = RaftNode.newBuilder()
+            .setGroupId(GROUP)
+            .setLocalEndpoint(ONE)
+            .setInitialGroupMembers(List.<RaftEndpoint>of(ONE, LEADER, new MemberEndpoint(new MemberId(3))))
+            .setConfig(RaftConfig.newBuilder()
+                    .setLeaderHeartbeatPeriodSecs(1)
+                    .setLeaderHeartbeatTimeoutSecs(1)
+                    .build())
+            .setTransport(new MicroRaftTransport(mapping, message -> sent.add(message.getType()), peer -> true))
+            .setStateMachine(new Unused())
+            .build();
+
+    @Test
+    void shouldStartAnElectionWhenALeaderThatInterruptedAPreVoteFallsSilent() throws IOException {
+        callback.attach(node);
+        node.start().join();
+        try {
+            hearFromLeaderAndAwaitPreVote();
+            // The member is now in the leader's term, so this heartbeat does not end its pre-vote.
+            hearFromLeaderAndAwaitPreVote();
+        } finally {
+            node.terminate().join();
+        }
+    }
+
+    @Test
+    void shouldIgnoreAFirstMessageThatArrivesAfterTheNodeHasTerminated() {
+        callback.attach(node);
+        node.start().join();
+        node.terminate().join();
+
+        assertThatCode(() -> callback.process(HEARTBEAT)).doesNotThrowAnyException();
+    }
+
+    private void hearFromLeaderAndAwaitPreVote() throws IOException {
+        callback.process(HEARTBEAT);
+        // The report is made on the node's thread, after the heartbeat.
+        node.getReport().join();
+        sent.clear();
+
+        await().atMost(LIMIT).until(() -> sent.contains(MessageType.MsgPreVote));
+    }
+
+    /** Nothing is committed. */
+    private static final class Unused implements StateMachine {
+        @Override
+        public Object runOperation(long commitIndex, Object operation) {
+            return operation;
+        }
+
+        @Override
+        public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {}
+
+        @Override
+        public void installSnapshot(long commitIndex, List<Object> chunks) {}
+
+        @Override
+        public Object getNewTermOperation() {
+            return "";
+        }
+    }
+}
