@@ -7,12 +7,15 @@ import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.MembershipChangeMode;
 import io.microraft.QueryPolicy;
 import io.microraft.RaftNode;
+import io.microraft.exception.RaftException;
 import io.microraft.statemachine.StateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Three members replicate a list of words. Then a fourth joins, and prints the list. Usually each has a process of its own. */
 final class ReplicatedList {
@@ -28,14 +31,14 @@ final class ReplicatedList {
         try (MicroRaftMember a = start(FOUNDERS.get(0));
                 MicroRaftMember b = start(FOUNDERS.get(1));
                 MicroRaftMember c = start(FOUNDERS.get(2))) {
-            RaftNode leader = awaitLeader(a.node(), b.node(), c.node());
-            leader.replicate("hello").join();
-            long written = leader.replicate("world").join().getCommitIndex();
+            List<RaftNode> nodes = new ArrayList<>(List.of(a.node(), b.node(), c.node()));
+            onLeader(nodes, leader -> leader.replicate("hello").join());
+            long written =
+                    onLeader(nodes, leader -> leader.replicate("world").join()).getCommitIndex();
 
             try (MicroRaftMember d = start(fourth)) {
-                long version = leader.getCommittedMembers().getLogIndex();
-                leader.changeMembership(fourth, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER, version)
-                        .join();
+                nodes.add(d.node());
+                onLeader(nodes, leader -> add(leader, fourth));
 
                 Object words = d.node()
                         .query(
@@ -57,24 +60,42 @@ final class ReplicatedList {
         return member;
     }
 
-    private static RaftNode awaitLeader(RaftNode... nodes) throws InterruptedException {
+    private static boolean add(RaftNode leader, MemberEndpoint member) {
+        if (leader.getCommittedMembers().getMembers().contains(member)) {
+            return false;
+        }
+        long version = leader.getCommittedMembers().getLogIndex();
+        leader.changeMembership(member, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER, version)
+                .join();
+        return true;
+    }
+
+    /** Retries a request until a leader completes it. A failed attempt may have taken effect, so it must be idempotent. */
+    private static <T> T onLeader(List<RaftNode> nodes, Function<RaftNode, T> request) throws InterruptedException {
         while (true) {
             for (RaftNode node : nodes) {
-                if (node.getLocalEndpoint().equals(node.getTerm().getLeaderEndpoint())) {
-                    return node;
+                try {
+                    if (node.getLocalEndpoint().equals(node.getTerm().getLeaderEndpoint())) {
+                        return request.apply(node);
+                    }
+                } catch (CompletionException e) {
+                    if (!(e.getCause() instanceof RaftException)) {
+                        throw e;
+                    }
+                    System.out.println("retrying after " + e.getCause());
                 }
             }
             Thread.sleep(50);
         }
     }
 
-    /** Appends each word, and returns the list. The empty word only reads. */
+    /** Appends each new word, and returns the list. The empty word only reads. */
     private static final class Words implements StateMachine {
         private final List<Object> words = new ArrayList<>();
 
         @Override
         public Object runOperation(long commitIndex, Object word) {
-            if (!word.equals("")) {
+            if (!word.equals("") && !words.contains(word)) {
                 words.add(word);
             }
             return List.copyOf(words);
