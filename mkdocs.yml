@@ -32,7 +32,6 @@ validation:
   unrecognized_links: warn
   anchors: warn
 
-exclude_docs: /api/
 not_in_nav: |
   /adr/0*.md
   /javadoc/

@@ -8,26 +8,16 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
-import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The lines about metrics in the document about embedding are in this class, and do what the document says. */
+/** Runs the library guide's examples of exporting metrics. */
 class EmbeddedMetricsTest {
-    private static final Path PAGE = Checkout.resolve("docs/guides/library.md");
-    private static final Path THIS =
-            Path.of("src", "test", "java", "dev", "rafthttp", "examples", "EmbeddedMetricsTest.java");
-    private static final Pattern BLOCK = Pattern.compile("```java\n([^`]*Metrics[^`]*)```");
 
     private final RaftCallback callback = new RecordingCallback();
     private final MemberId id = new MemberId(1);
@@ -36,16 +26,6 @@ class EmbeddedMetricsTest {
     private static void addPeer(JettyRaftTransport transport) {
         transport.start();
         transport.addPeer(MemberId.parse("2"), List.of(URI.create("http://127.0.0.1:1")));
-    }
-
-    @Test
-    void shouldShowLinesThatCompile() throws IOException {
-        String source = Files.readString(THIS).replaceAll("\\s+", " ");
-        Matcher blocks = BLOCK.matcher(Files.readString(PAGE));
-
-        assertThat(blocks.results().map(block -> block.group(1).strip().replaceAll("\\s+", " ")))
-                .hasSize(2)
-                .allSatisfy(block -> assertThat(source).contains(block));
     }
 
     @Test

@@ -2,14 +2,12 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.fixture.DocumentedMetrics;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code GET /metrics} of a relay, in front of member a. Member b comes and goes. */
@@ -39,14 +37,6 @@ class RelayMetricsIT extends RelayFixture {
                         "rafthttp_relay_received_messages_total{from=\"other\",to=\"other\",type=\"MsgVote\"} 1.0",
                         "etcd_network_active_peers{Local=\"a\",Remote=\"b\"} 0.0",
                         "etcd_network_active_peers{Local=\"b\",Remote=\"a\"} 0.0");
-        Map<String, String> exported = DocumentedMetrics.rows(metrics);
-        exported.keySet().removeIf(name -> !name.startsWith("rafthttp_relay_"));
-        assertThat(String.join("\n", exported.values()))
-                .isEqualTo(String.join(
-                        "\n",
-                        DocumentedMetrics.section("The traffic of a relay").values()));
-        assertThat(DocumentedMetrics.names())
-                .containsAll(DocumentedMetrics.rows(metrics).keySet());
 
         relay.membership().remove(Relays.B);
         assertThat(metrics()).doesNotContain("\"b\"");

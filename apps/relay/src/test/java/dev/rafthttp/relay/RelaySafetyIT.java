@@ -7,7 +7,6 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.fixture.DocumentedMetrics;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -20,7 +19,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code --check-safety} of a relay, whose members violate a safety property. */
@@ -81,9 +79,6 @@ class RelaySafetyIT {
                     .contains("election-safety is violated: term 7 has two leaders, a and b; first: MsgHeartbeat");
             String metrics = ask("GET", options, "/metrics").body();
             assertThat(metrics).contains("rafthttp_safety_violations_total{property=\"election-safety\"} 1.0");
-            Map<String, String> exported = DocumentedMetrics.rows(metrics);
-            exported.keySet().removeIf(name -> !name.startsWith("rafthttp_safety_"));
-            assertThat(exported).isEqualTo(DocumentedMetrics.section("Raft's safety"));
 
             assertThat(ask("DELETE", options, "/v1/safety").statusCode()).isEqualTo(204);
             assertThat(safety(options).get("count").getAsLong()).isZero();

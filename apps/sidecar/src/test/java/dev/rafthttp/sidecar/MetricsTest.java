@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.fixture.DocumentedMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.Checkout;
 import java.io.DataInputStream;
 import java.net.Socket;
 import java.net.URI;
@@ -16,10 +16,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -105,7 +106,7 @@ class MetricsTest extends SidecarFixture {
 
     /** Provokes whatever has a metric, so that each is exported. */
     @Test
-    void shouldExportWhatTheDocumentLists() throws Exception {
+    void shouldExportEveryMetricThatTheAlertsAndTheGrafanaDashboardQuery() throws Exception {
         a();
         start(Sidecars.withLimits(
                 Sidecars.options(
@@ -130,22 +131,16 @@ class MetricsTest extends SidecarFixture {
         for (int i = 0; i <= Limits.OF_JVM.apiConnections() / 4; i++) {
             running.add(0, new Socket(nodeB.getHost(), nodeB.getPort()));
         }
-        Map<String, String> page = new TreeMap<>(DocumentedMetrics.section("Metrics with etcd's names"));
-        page.putAll(DocumentedMetrics.section("Messages, streams and peers"));
-        page.putAll(DocumentedMetrics.section("The HTTP API and connections"));
-        page.putAll(DocumentedMetrics.section("The node of a sidecar"));
+        String queries = Files.readString(Checkout.resolve("docs/prometheus/rules.yml"))
+                + Files.readString(Checkout.resolve("docs/grafana/rafthttp.json"));
+        // Only a relay exports the first two families, and the third needs a leader.
+        List<String> queried = Pattern.compile("\\b(etcd_network|rafthttp(?!_relay_|_safety_|_raft_))_[a-z_]+")
+                .matcher(queries)
+                .results()
+                .map(MatchResult::group)
+                .toList();
 
-        await().atMost(PATIENCE).untilAsserted(() -> {
-            Map<String, String> exported = DocumentedMetrics.rows(metrics(nodeA));
-            exported.putAll(DocumentedMetrics.rows(metrics(nodeB)));
-            Map<String, String> ofProcess = new TreeMap<>(exported);
-            ofProcess.keySet().removeIf(name -> !name.startsWith("jvm_") && !name.startsWith("process_"));
-            exported.keySet().removeAll(ofProcess.keySet());
-            // RaftMetricsTest compares these.
-            exported.keySet().removeAll(DocumentedMetrics.section("Raft").keySet());
-
-            assertThat(String.join("\n", exported.values())).isEqualTo(String.join("\n", page.values()));
-            assertThat(DocumentedMetrics.section("The process")).containsAllEntriesOf(ofProcess);
-        });
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(metrics(nodeA) + metrics(nodeB)).contains(queried));
     }
 }

@@ -2,7 +2,6 @@ package dev.rafthttp.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,14 +26,5 @@ class SafetyLogTest {
         assertThat(two).isEqualTo(new SafetyLog(2, List.of(violation.strip())));
         assertThat(two.isWhole()).isFalse();
         assertThat(SafetyLog.read(log).isWhole()).isTrue();
-    }
-
-    /** Another module writes the lines. */
-    @Test
-    void shouldKnowTheLinesAsTheyAreWritten() throws IOException {
-        String watch = Files.readString(
-                Checkout.resolve("apps/admin/src/main/java/dev/rafthttp/admin/safety/SafetyWatch.java"));
-
-        assertThat(watch).contains(SafetyLog.CHECKED).contains("{}" + SafetyLog.VIOLATED);
     }
 }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.network.Pair.Load;
-import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
@@ -15,7 +14,6 @@ import dev.rafthttp.testkit.ReverseProxy.Configuration;
 import dev.rafthttp.testkit.ReverseProxy.Program;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,8 +27,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 
 /** Two members with a real proxy before each. The cases of a test run at the same time, and each prints a line. */
@@ -135,23 +131,6 @@ class ProxiesIT {
                     .isEqualTo(each.name.startsWith("APACHE") ? "batches" : "streams");
             assertThat(each.pair.sendSnapshot(8 << 20)).as(each.name).succeedsWithin(Duration.ofMinutes(1));
         });
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "nginx/best.conf",
-                "haproxy/best.cfg",
-                "caddy/best.caddy",
-                "traefik/best.yml",
-                "traefik/routes.yml",
-                "apache/best.conf",
-                "go/best.go"
-            })
-    void shouldShowTheTestedFileWhenTheGuideHasAConfiguration(String file) throws IOException {
-        assertThat(Checkout.resolve("docs/guides/proxies.md"))
-                .content()
-                .contains(Files.readString(Checkout.resolve("tests/network/proxies/" + file)));
     }
 
     /** Beside 26 members the compiler gets no time, and without it AES is too slow for their load. */

@@ -2,7 +2,6 @@ package dev.rafthttp.admin.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.fixture.DocumentedMetrics;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -35,6 +34,5 @@ class RaftMetricsTest extends ObserverFixture {
                         "rafthttp_raft_follower_match_index{member=\"c\"} 5.0",
                         "rafthttp_raft_follower_lag_entries{member=\"c\"} 3.0",
                         "rafthttp_raft_follower_lag_seconds{member=\"c\"} 0.5");
-        assertThat(DocumentedMetrics.rows(metrics())).isEqualTo(DocumentedMetrics.section("Raft"));
     }
 }

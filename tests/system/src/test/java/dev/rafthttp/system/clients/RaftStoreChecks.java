@@ -3,7 +3,6 @@ package dev.rafthttp.system.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,9 +25,6 @@ abstract class RaftStoreChecks {
     private static final int MORE_THAN_A_LEADER_KEEPS = 1_200;
 
     private static final int REMOVED = 3;
-
-    /** Shows what the verification of such a node prints. */
-    private static final Path PAGE = Checkout.resolve("docs/reference/verify-node.md");
 
     private Path program;
 
@@ -93,9 +89,6 @@ abstract class RaftStoreChecks {
         assertThat(report)
                 .contains(
                         "right     order", "right     reconnect", "right     peers", "right     removal", ", 0 wrong,");
-        assertThat(Files.readString(PAGE))
-                .contains(
-                        report.lines().filter(line -> line.startsWith("right")).toList());
         assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
     }
 

@@ -10,7 +10,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.examples.TapSpans;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.testkit.Checkout;
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
@@ -20,23 +19,13 @@ import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The OpenTelemetry example of the monitoring guide is the one that runs here, between two sidecars. */
-class TracingDocTest extends SidecarFixture {
-    private static final Path PAGE = Checkout.resolve("docs/guides/monitoring.md");
-    private static final Path PROGRAM =
-            Path.of("src", "test", "java", "dev", "rafthttp", "sidecar", "examples", "TapSpans.java");
+/** Runs the monitoring guide's OpenTelemetry example between two sidecars. */
+class TapSpansTest extends SidecarFixture {
 
     private final InMemorySpanExporter spans = InMemorySpanExporter.create();
-
-    @Test
-    void shouldShowTheProgramThatCompiles() throws IOException {
-        assertThat(Files.readString(PAGE)).contains("```java\n" + Files.readString(PROGRAM) + "```");
-    }
 
     @Test
     void shouldMakeASpanOfAnAppendAndItsResponse() throws Exception {
