@@ -84,7 +84,7 @@ public final class Main {
             ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
         return List.of(
                 new SidecarCommand(errors, stop),
-                new RelayCommand(errors, out, err, stop),
+                new RelayCommand(errors, stop),
                 new StatusCommand(errors, out),
                 new TapCommand(errors, out, stop),
                 new CommandGroup(

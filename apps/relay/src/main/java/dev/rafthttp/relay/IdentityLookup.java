@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the {@link Identity} of a relay that has no {@code --initial-cluster}: in its state directory, at its targets, or, while its
- * member cannot start without it, at the relays that it joins. Used by the thread that starts the relay.
+ * member cannot start without it, at the other members through their uplinks. Used by the thread that starts the relay.
  *
  * @param local the name or ID of the member beside the relay; empty if it is alone
  * @param cluster the only one that is accepted; empty: any
@@ -86,8 +86,7 @@ public record IdentityLookup(
                 .flatMap(List::stream)
                 .map(target -> client.askTarget(target, Optional.empty()))));
         if (replies.stream().allMatch(reply -> reply.list().isEmpty())) {
-            replies.addAll(all(discovery.join().stream()
-                    .map(uplink -> client.askRelay(uplink, Optional.empty(), Optional.empty()))));
+            replies.addAll(all(discovery.uplinks().values().stream().map(client::askThrough)));
         }
         Set<ClusterId> clusters = replies.stream()
                 .flatMap(reply -> reply.list().stream())
@@ -133,8 +132,7 @@ public record IdentityLookup(
         if (found.isEmpty()) {
             // WIRE: "etcdctl member add" does not send the name. A member publishes it when it has joined.
             found = list.members().stream()
-                    .filter(member -> member.name().isEmpty()
-                            && (member.uplink().isEmpty() || member.uplink().equals(discovery.ownUplink())))
+                    .filter(member -> member.name().isEmpty())
                     .toList();
         }
         if (found.size() != 1) {

@@ -1,18 +1,14 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.SystemScheduler;
-import dev.rafthttp.relay.discovery.Announcement;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.discovery.MemberList;
 import dev.rafthttp.relay.discovery.MemberListClient;
-import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -34,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link Membership} equal to what the relay's own targets list at {@code /members}; docs/adr/0050. A list may be stale, so
+ * Keeps the {@link Membership} equal to what the relay's own targets list at {@code /members}. A list may be stale, so
  * each rule is safe with any old one:
  *
  * <ul>
@@ -56,12 +52,9 @@ final class MembershipWatcher implements AutoCloseable {
     private final Topology topology;
     private final DiscoveryOptions discovery;
     private final Membership membership;
-    private final LogNames names;
     private final Consumer<Set<MemberId>> voters;
-    private final Fixes fixes;
     private final SystemScheduler rounds = new SystemScheduler("relay-membership");
     private final MemberListClient client;
-    private final Optional<UplinkDirectory> uplinks;
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
 
     /** For how many rounds a target has not listed a member. */
@@ -80,11 +73,8 @@ final class MembershipWatcher implements AutoCloseable {
     private static final class NoRouteException extends Exception {
         private static final long serialVersionUID = 1;
 
-        private final String fix;
-
-        NoRouteException(String reason, String fix) {
+        NoRouteException(String reason) {
             super(reason);
-            this.fix = fix;
         }
     }
 
@@ -96,22 +86,14 @@ final class MembershipWatcher implements AutoCloseable {
             RelayOptions options,
             DiscoveryOptions discovery,
             Membership membership,
-            MemberProxies proxies,
-            LogNames names,
             Consumer<Set<MemberId>> voters,
             RelayThreads threads) {
         this.topology = options.topology();
         this.discovery = discovery;
         this.membership = membership;
-        this.names = names;
         this.voters = voters;
-        fixes = new Fixes(options, discovery);
         client = new MemberListClient(
                 topology.tls(), topology.forwardProxy(), topology.local().isEmpty(), threads);
-        uplinks = topology.local()
-                .map(local ->
-                        new UplinkDirectory(topology, discovery, membership, proxies, client, names, () -> listed));
-        uplinks.ifPresent(proxies::serveRelays);
         options.firstList().ifPresent(list -> listed = merged(List.of(list)));
     }
 
@@ -218,7 +200,7 @@ final class MembershipWatcher implements AutoCloseable {
     private ListedMember entryOf(RelayMember member) {
         return listed.getOrDefault(
                 member.id(),
-                new ListedMember(member.id(), Optional.empty(), member.frontends(), false, Optional.empty()));
+                new ListedMember(member.id(), Optional.empty(), member.frontends(), false));
     }
 
     private List<URI> targetsOf(String name, ListedMember member) {
@@ -266,13 +248,11 @@ final class MembershipWatcher implements AutoCloseable {
                                 Stream.concat(one.peerUrls().stream(), other.peerUrls().stream())
                                         .distinct()
                                         .toList(),
-                                one.learner() && other.learner(),
-                                Optional.empty()))));
+                                one.learner() && other.learner()))));
         return all;
     }
 
     private void route() {
-        uplinks.ifPresent(UplinkDirectory::exchange);
         Map<MemberId, Unrouted> found = new LinkedHashMap<>();
         for (ListedMember member : listed.values()) {
             try {
@@ -281,70 +261,63 @@ final class MembershipWatcher implements AutoCloseable {
                 String name = name(member, membership.find(member.id()));
                 found.put(
                         member.id(),
-                        new Unrouted(member.id(), name, member.peerUrls(), String.valueOf(e.getMessage()), e.fix));
+                        new Unrouted(member.id(), name, member.peerUrls(), String.valueOf(e.getMessage())));
             }
         }
         foreign.forEach((id, why) -> membership
                 .find(id)
                 .ifPresent(member -> found.put(
-                        id, new Unrouted(id, member.name(), entryOf(member).peerUrls(), why, fixes.putNextHop(id)))));
+                        id, new Unrouted(id, member.name(), entryOf(member).peerUrls(), why))));
         found.values().stream()
                 .filter(member -> !unrouted.contains(member))
-                .forEach(member -> LOG.warn(
-                        "member {} cannot be routed: {}. This fixes it: {}",
-                        member.id(),
-                        member.reason(),
-                        member.fix()));
+                .forEach(member -> LOG.warn("member {} cannot be routed: {}", member.id(), member.reason()));
         unrouted = List.copyOf(found.values());
     }
 
     private void route(ListedMember member) throws NoRouteException {
-        Optional<RelayMember> present = membership.find(member.id());
-        if (membership.isRefused(member.id())) {
-            throw new NoRouteException(
-                    "it was deleted through the API, and the cluster still lists it", fixes.putNextHop(member.id()));
+        MemberId id = member.id();
+        if (membership.isRefused(id)) {
+            throw new NoRouteException("it was deleted through the API, and the cluster still lists it");
         }
-        RelayMember before = present.isPresent() ? present.get() : withoutFrontends(member);
-        RelayMember named = new RelayMember(
-                member.id(), name(member, Optional.of(before)), before.frontends(), before.nextHop(), member.learner());
+        Optional<RelayMember> present = membership.find(id);
+        String name = name(member, present);
+        RelayMember routed = new RelayMember(
+                id,
+                name,
+                present.map(RelayMember::frontends).orElse(List.of()),
+                nextHop(member, name, present),
+                member.learner());
         List<String> obstacles = new ArrayList<>();
         List<URI> frontends = new ArrayList<>();
         for (URI url : member.peerUrls()) {
-            membership.obstacleAt(named, url).ifPresentOrElse(obstacles::add, () -> frontends.add(url));
+            membership.obstacleAt(routed, url).ifPresentOrElse(obstacles::add, () -> frontends.add(url));
         }
         try {
-            membership.follow(present, frontends.isEmpty() ? named : named.withFrontends(frontends));
-        } catch (RefusedRequestException e) {
-            throw new NoRouteException(
-                    String.valueOf(e.getMessage()), "rafthttp relay OPTIONS --max-peers " + listed.size());
+            membership.follow(present, frontends.isEmpty() ? routed : routed.withFrontends(frontends));
         } catch (IllegalArgumentException | CannotListenException e) {
-            throw new NoRouteException(String.valueOf(e.getMessage()), fixes.putNextHop(member.id()));
+            throw new NoRouteException(String.valueOf(e.getMessage()));
         }
         if (frontends.isEmpty()) {
             throw new NoRouteException(
-                    obstacles.isEmpty() ? "it has no peer URL with http or https" : obstacles.get(0),
-                    fixes.freePeerUrl(member, named.frontends(), listed.values()));
+                    obstacles.isEmpty() ? "it has no peer URL with http or https" : obstacles.get(0));
         }
     }
 
-    /** Finds the next hop of a member that is new to the relay. */
-    private RelayMember withoutFrontends(ListedMember member) throws NoRouteException {
+    /** A known target stays until it fails. An uplink set through the API overrides the options, and these the state. */
+    private URI nextHop(ListedMember member, String name, Optional<RelayMember> present) throws NoRouteException {
         MemberId id = member.id();
-        String name = name(member, Optional.empty());
+        Optional<URI> known = present.map(RelayMember::nextHop);
+        String setIt = "; set one with PUT " + RelayApi.MEMBERS + "/" + id;
         if (topology.isDirect(id)) {
-            names.put(id, name);
-            URI target = targetsOf(name, member).stream()
-                    .findFirst()
+            return known.or(() -> targetsOf(name, member).stream().findFirst())
                     .orElseThrow(() -> new NoRouteException(
-                            "neither --targets nor --target-port-offset gives it a free target", fixes.putNextHop(id)));
-            return new RelayMember(id, name, List.of(), target);
+                            "neither --targets nor --target-port-offset gives it a free target" + setIt));
         }
-        UplinkDirectory directory = uplinks.orElseThrow();
-        Announcement claim = directory
-                .verified(member)
-                .orElseThrow(() -> new NoRouteException(directory.whyNone(id), fixes.startRelay(id)));
-        // The name by which its certificate was checked.
-        return new RelayMember(id, names.of(id), List.of(), claim.uplink());
+        return discovery
+                .uplinkOf(name, id)
+                .filter(configured -> !membership.isSetByApi(id))
+                .or(() -> known)
+                .orElseThrow(() -> new NoRouteException("--uplinks has no uplink for it" + setIt));
     }
 
     /** The name that the options or the API have given, else the cluster's, else a guess, else the ID. */

@@ -8,9 +8,7 @@ import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.faults.ScriptRun;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
@@ -98,8 +96,8 @@ public final class Relay implements Service {
                 uploads());
         membership = read(names);
         watcher = options.discovery()
-                .map(discovery -> new MembershipWatcher(
-                        options, discovery, membership, proxies, names, traffic.raft()::voters, threads));
+                .map(discovery ->
+                        new MembershipWatcher(options, discovery, membership, traffic.raft()::voters, threads));
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
                 traffic.raft(),
@@ -209,16 +207,6 @@ public final class Relay implements Service {
     /** What was found so far of Raft's safety; empty if nothing is checked. */
     public Optional<SafetyReport> safety() {
         return safety.report();
-    }
-
-    /**
-     * Prepares a script, which can be started when the relay has been.
-     *
-     * @param end ends the relay
-     * @throws java.util.NoSuchElementException if the relay was made without faults
-     */
-    ScriptRun run(FaultScript script, Runnable end) {
-        return new ScriptRun(script, faults.orElseThrow(), log, end);
     }
 
     Membership membership() {

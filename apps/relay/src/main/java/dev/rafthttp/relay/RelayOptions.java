@@ -2,7 +2,6 @@ package dev.rafthttp.relay;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.MemberList;
@@ -29,7 +28,6 @@ import java.util.Optional;
  * @param snapshotDir the directory for the uploads of other relays; empty: {@code snapshots} in the former
  * @param limits what messages and senders may take
  * @param experiment what the relay does for experiments
- * @param script when to make which faults; empty if there is no script
  */
 public record RelayOptions(
         Topology topology,
@@ -43,8 +41,7 @@ public record RelayOptions(
         Path stateDir,
         Optional<Path> snapshotDir,
         Limits limits,
-        Experiment experiment,
-        Optional<FaultScript> script) {
+        Experiment experiment) {
     /** Options with fixed members, and the usual directory for uploads. */
     public RelayOptions(
             Topology topology,
@@ -55,8 +52,7 @@ public record RelayOptions(
             Duration shutdownGrace,
             Path stateDir,
             Limits limits,
-            Experiment experiment,
-            Optional<FaultScript> script) {
+            Experiment experiment) {
         this(
                 topology,
                 members,
@@ -69,7 +65,6 @@ public record RelayOptions(
                 stateDir,
                 Optional.empty(),
                 limits,
-                experiment,
-                script);
+                experiment);
     }
 }

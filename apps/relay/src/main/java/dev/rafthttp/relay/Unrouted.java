@@ -8,7 +8,6 @@ import java.util.List;
  * A member of the cluster whose messages cannot pass this relay until somebody acts.
  *
  * @param peerUrls where the cluster looks for it
- * @param reason for people
- * @param fix the command that helps. What the relay cannot know is in capitals
+ * @param reason the cause, for the operator
  */
-record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason, String fix) {}
+record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {}

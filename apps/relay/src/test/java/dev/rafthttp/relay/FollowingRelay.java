@@ -43,15 +43,13 @@ final class FollowingRelay implements AutoCloseable {
                 state,
                 Optional.empty(),
                 Limits.OF_JVM,
-                Experiment.NONE,
-                Optional.empty());
+                Experiment.NONE);
         relay = new Relay(names, options);
         relay.start();
     }
 
-    static DiscoveryOptions discovery(
-            Map<String, List<URI>> targets, OptionalInt offset, List<URI> join, Optional<URI> ownUplink) {
-        return new DiscoveryOptions(Map.of(), targets, offset, join, ownUplink, Duration.ofMillis(10));
+    static DiscoveryOptions discovery(Map<String, List<URI>> targets, OptionalInt offset, Map<String, URI> uplinks) {
+        return new DiscoveryOptions(Map.of(), targets, offset, uplinks, Duration.ofMillis(10));
     }
 
     /** The identity that {@code --initial-cluster} gives. */
@@ -79,16 +77,15 @@ final class FollowingRelay implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits until a member is unrouted for a reason with these words, and returns the fix. */
-    String awaitUnrouted(MemberId id, String words) {
-        await().untilAsserted(() -> assertThat(unrouted(id, "reason")).contains(words));
-        return unrouted(id, "fix");
+    /** Waits until a member is unrouted for a reason with these words. */
+    void awaitUnrouted(MemberId id, String words) {
+        await().untilAsserted(() -> assertThat(whyUnrouted(id)).contains(words));
     }
 
-    private String unrouted(MemberId id, String field) {
+    private String whyUnrouted(MemberId id) {
         return status("unrouted").stream()
                 .filter(member -> member.get("id").getAsString().equals(id.toString()))
-                .map(member -> member.get(field).getAsString())
+                .map(member -> member.get("reason").getAsString())
                 .collect(Collectors.joining());
     }
 

@@ -88,8 +88,7 @@ class ForwardedMessagesIT {
                         Duration.ofSeconds(2),
                         folder,
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty())));
+                        Experiment.NONE)));
         frontendsOfA = frontends;
         frontendsOfC = frontends;
 
@@ -124,8 +123,7 @@ class ForwardedMessagesIT {
                         Duration.ofSeconds(2),
                         folder.resolve(local.toString()),
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty())));
+                        Experiment.NONE)));
     }
 
     private static List<RelayMember> members(Map<MemberId, URI> frontends, Map<MemberId, URI> nextHops) {

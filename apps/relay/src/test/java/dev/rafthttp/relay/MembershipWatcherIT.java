@@ -53,10 +53,7 @@ class MembershipWatcherIT {
 
     private DiscoveryOptions discovery(OptionalInt offset) {
         return FollowingRelay.discovery(
-                Map.of("member-a", List.of(a.url()), "member-b", List.of(b.url(), otherTargetOfB)),
-                offset,
-                List.of(),
-                Optional.empty());
+                Map.of("member-a", List.of(a.url()), "member-b", List.of(b.url(), otherTargetOfB)), offset, Map.of());
     }
 
     private void start(OptionalInt offset) {
@@ -94,9 +91,7 @@ class MembershipWatcherIT {
         a.lists(listedA, listedB, added(C, frontendOfC));
         URI target = Relays.freeUrl();
 
-        assertThat(relay.awaitUnrouted(C, "--target-port-offset"))
-                .isEqualTo("curl -X PUT -H 'Content-Type: application/json' " + relay.api()
-                        + "/v1/members/c -d '{\"target\":\"http://HOST:PORT\"}'");
+        relay.awaitUnrouted(C, "--target-port-offset gives it a free target; set one with PUT /v1/members/c");
         assertThat(relay.request("GET /metrics", "")).contains("rafthttp_relay_unrouted_members 1");
         assertThat(relay.request("PUT /v1/members/c", "{\"target\":\"" + target + "\"}"))
                 .contains(" 200 ");
@@ -184,24 +179,21 @@ class MembershipWatcherIT {
         b.lists(ClusterId.parse("beef"), listedB, voter(C, frontendOfC));
         b.hasRemoved(A);
 
-        assertThat(relay.awaitUnrouted(B, "it belongs to cluster beef, not to cafe"))
-                .contains("/v1/members/b");
+        relay.awaitUnrouted(B, "it belongs to cluster beef, not to cafe");
         b.awaitRounds();
         assertThat(relay.member(A)).isPresent();
         assertThat(relay.member(C)).isEmpty();
     }
 
     @Test
-    void shouldKeepTheFrontendAndSayHowToGoBackWhenTheNewPeerUrlIsTaken() throws IOException {
+    void shouldKeepTheFrontendWhenTheNewPeerUrlIsTaken() throws IOException {
         start(OptionalInt.empty());
         URI moved = Relays.freeUrl();
 
         try (ServerSocket taken = new ServerSocket(moved.getPort(), 1, InetAddress.getLoopbackAddress())) {
             bothList(listedA, voter(B, moved));
 
-            assertThat(relay.awaitUnrouted(B, ":" + taken.getLocalPort() + ": Address already in use"))
-                    .isEqualTo("etcdctl member update b --peer-urls="
-                            + listedB.peerUrls().get(0));
+            relay.awaitUnrouted(B, ":" + taken.getLocalPort() + ": Address already in use");
             assertThat(relay.awaitMember(B).frontends()).isEqualTo(listedB.peerUrls());
         }
 

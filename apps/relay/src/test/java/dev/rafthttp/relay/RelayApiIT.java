@@ -64,8 +64,7 @@ class RelayApiIT {
                 Duration.ofSeconds(2),
                 state,
                 Limits.OF_JVM,
-                Experiment.NONE,
-                Optional.empty());
+                Experiment.NONE);
         relay = new Relay(new LogNames(), options);
         relay.start();
     }
@@ -151,8 +150,7 @@ class RelayApiIT {
                         Duration.ofSeconds(2),
                         state.resolve("guarded"),
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty()))) {
+                        Experiment.NONE))) {
             guarded.start();
 
             assertThat(overSocket(socket, "/v1/status", "")).startsWith("HTTP/1.1 401 ");

@@ -66,8 +66,7 @@ class RelayEventsIT {
                         Duration.ofSeconds(2),
                         folder,
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty()));
+                        Experiment.NONE));
         running.add(relay);
         relay.start();
     }

@@ -46,8 +46,7 @@ class RelayLoopTest {
                         Duration.ofSeconds(2),
                         folder,
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty()));
+                        Experiment.NONE));
         relay.start();
     }
 

@@ -37,8 +37,7 @@ class RelayStartTest {
                 Duration.ofSeconds(2),
                 folder.resolve(state),
                 Limits.OF_JVM,
-                Experiment.NONE,
-                Optional.empty());
+                Experiment.NONE);
     }
 
     private static void fail(RelayOptions options) {

@@ -94,8 +94,7 @@ class RelayTlsIT {
                         Duration.ofSeconds(2),
                         folder.resolve("state"),
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty()));
+                        Experiment.NONE));
         relay.start();
     }
 

@@ -59,8 +59,7 @@ class StreamLoopIT {
                         Duration.ofSeconds(2),
                         folder.resolve(name),
                         Limits.OF_JVM,
-                        Experiment.NONE,
-                        Optional.empty()));
+                        Experiment.NONE));
         relay.start();
         return relay;
     }

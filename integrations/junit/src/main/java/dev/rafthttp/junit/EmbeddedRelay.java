@@ -48,8 +48,7 @@ final class EmbeddedRelay implements AutoCloseable {
                 Duration.ofSeconds(1),
                 folder,
                 Limits.OF_JVM,
-                new Experiment(true, true),
-                Optional.empty());
+                new Experiment(true, true));
         relay = new Relay(new LogNames(), options, watch);
     }
 

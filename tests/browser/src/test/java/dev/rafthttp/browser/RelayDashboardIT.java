@@ -257,7 +257,7 @@ class RelayDashboardIT {
         members.get(Relays.A).addPeer(D, List.of(Relays.freeUrl()));
 
         assertThat(visible("#headline")).hasText("d has no route");
-        assertThat(visible("#unrouted code")).containsText(options.listenNode() + "/v1/members/d -d");
+        assertThat(visible("#unrouted li")).containsText("PUT /v1/members/d");
         assertThat(browser.contentWidth()).isLessThanOrEqualTo(400);
         browser.screenshot("relay-400-unrouted");
     }

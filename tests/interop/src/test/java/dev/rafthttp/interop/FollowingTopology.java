@@ -7,11 +7,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
- * Relays that nobody tells of any change: one in front of all members on a single host, or one beside each member. Those beside a
- * member get no {@code --initial-cluster}, and each knows only the relay that was started before it.
+ * Relays that follow etcd's membership: one in front of all members on a single host, or one beside each member. Those
+ * beside a member get no {@code --initial-cluster}, and are only told the uplink of a new member.
  */
 final class FollowingTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";
@@ -26,7 +25,7 @@ final class FollowingTopology implements Topology {
     private final Map<String, Host> hosts = new HashMap<>();
     private final Map<String, Relay> relays = new LinkedHashMap<>();
     private final List<Relay> started = new ArrayList<>();
-    private Optional<URI> lastUplink = Optional.empty();
+    private final Map<String, MemberUrls> current = new LinkedHashMap<>();
     private int port = 11_380;
 
     FollowingTopology(String token, Path folder, boolean isBeside, PeerCertificates certificates) {
@@ -61,6 +60,7 @@ final class FollowingTopology implements Topology {
     @Override
     public void start(List<MemberUrls> members) {
         if (isBeside) {
+            members.forEach(member -> current.put(member.name(), member));
             members.forEach(member -> startBeside(member, List.of("--targets=" + member.name() + "=" + member.real())));
             return;
         }
@@ -74,17 +74,26 @@ final class FollowingTopology implements Topology {
     @Override
     public void add(MemberUrls member, String id, String clusterId) {
         if (isBeside) {
+            relays.values()
+                    .forEach(relay -> relay.putMember(id, member.name(), member.frontend(), "uplink", uplink(member)));
+            current.put(member.name(), member);
             startBeside(member, List.of()).awaitReady();
         }
     }
 
     private Relay startBeside(MemberUrls member, List<String> more) {
-        URI uplink = url(member.host().address(), 2_480);
-        List<String> options = new ArrayList<>(List.of("--local=" + member.name(), "--listen-uplink=" + uplink));
-        lastUplink.ifPresent(known -> options.add("--join=" + known));
-        lastUplink = Optional.of(uplink);
+        List<MemberUrls> others =
+                current.values().stream().filter(other -> !other.equals(member)).toList();
+        List<String> options = new ArrayList<>(List.of(
+                "--local=" + member.name(),
+                "--listen-uplink=" + uplink(member),
+                "--uplinks=" + MemberUrls.named(others, this::uplink)));
         options.addAll(more);
         return start(member.name(), member.host(), options);
+    }
+
+    private URI uplink(MemberUrls member) {
+        return url(member.host().address(), 2_480);
     }
 
     private Relay start(String name, Host host, List<String> more) {
@@ -104,6 +113,7 @@ final class FollowingTopology implements Topology {
     @Override
     public void remove(MemberUrls member, String id) {
         relays.remove(member.name());
+        current.remove(member.name());
     }
 
     @Override

@@ -43,7 +43,7 @@ class InsertionIT {
                 startRelays(cluster, commands(steps[1]));
                 await().atMost(ClusterScenarios.PATIENCE).untilAsserted(() -> {
                     Command.Result early = check(cluster.member("a"), "1s");
-                    assertThat(early.stdout()).contains("b cannot be routed", "fix: etcd");
+                    assertThat(early.stdout()).contains("b cannot be routed");
                     assertThat(early.status()).isOne();
                 });
 

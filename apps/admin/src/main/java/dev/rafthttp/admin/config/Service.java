@@ -14,11 +14,6 @@ public interface Service extends AutoCloseable {
     /** How long {@link #close} may take. */
     Duration grace();
 
-    /** The status with which the process ends, after {@link #close}. */
-    default int exitStatus() {
-        return 0;
-    }
-
     @Override
     void close();
 }

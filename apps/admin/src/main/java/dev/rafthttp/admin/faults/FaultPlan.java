@@ -82,7 +82,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
      *
      * @param prefix stands before the names of the fields in the errors
      */
-    static void checkFields(String prefix, JsonObject object, Set<String> known, ValidationErrors errors) {
+    private static void checkFields(String prefix, JsonObject object, Set<String> known, ValidationErrors errors) {
         Set<String> unknown = new TreeSet<>(object.keySet());
         unknown.removeAll(known);
         unknown.forEach(field -> errors.unknown(prefix + field, "only " + String.join(", ", new TreeSet<>(known))));

@@ -45,11 +45,8 @@ function showVerdict() {
     $("unrouted"),
     cluster.unrouted ?? [],
     (each) => each.id,
-    () => element("li", {}, element("span"), element("code")),
-    (item, each) => {
-      write(item.firstChild, `${each.name}: ${each.reason}. This fixes it:`);
-      write(item.lastChild, each.fix);
-    },
+    () => element("li"),
+    (item, each) => write(item, `${each.name}: ${each.reason}`),
   );
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);

@@ -55,6 +55,6 @@ public abstract class ServiceCommand implements Callable<Integer> {
                     "told to stop; requests and messages in progress may take {} ms to finish",
                     service.grace().toMillis());
         }
-        return service.exitStatus();
+        return 0;
     }
 }

@@ -27,7 +27,7 @@ record InsertionCheck(String summary, List<String> problems) {
 
     private record Member(String id, String name) {}
 
-    private record Unrouted(String id, String name, String reason, String fix) {}
+    private record Unrouted(String id, String name, String reason) {}
 
     private record Proxy(String member, List<Peer> peers) {}
 
@@ -45,8 +45,7 @@ record InsertionCheck(String summary, List<String> problems) {
         Set<String> unrouted = status.unrouted().stream().map(Unrouted::id).collect(Collectors.toSet());
         List<String> problems = new ArrayList<>();
         status.unrouted()
-                .forEach(member -> problems.add(
-                        member.name() + " cannot be routed: " + member.reason() + "\n  fix: " + member.fix()));
+                .forEach(member -> problems.add(member.name() + " cannot be routed: " + member.reason()));
         int streams = 0;
         for (Proxy proxy : status.proxies()) {
             for (Peer peer : proxy.peers()) {

@@ -137,11 +137,11 @@ final class InsertionPlan {
     private String relayBeside(ListedMember member) {
         String others = members.stream()
                 .filter(other -> !other.equals(member))
-                .map(other -> uplink(other).toString())
+                .map(other -> name(other) + "=" + uplink(other))
                 .collect(Collectors.joining(","));
         return relay(List.of(
                 RelayFlags.LOCAL + " " + name(member) + " " + RelayFlags.LISTEN_UPLINK + " " + uplink(member),
-                RelayFlags.JOIN + " " + others,
+                RelayFlags.UPLINKS + " " + others,
                 targets(List.of(member))));
     }
 

@@ -10,7 +10,6 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.faults.FaultScript;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.LimitOptions;
@@ -19,7 +18,6 @@ import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.relay.Identity;
 import dev.rafthttp.relay.IdentityLookup;
 import dev.rafthttp.relay.RelayOptions;
@@ -29,7 +27,6 @@ import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.tls.PeerTls;
-import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,7 +54,6 @@ final class RelayChecks {
     private final Map<String, List<URI>> frontends;
     private final Map<String, List<URI>> targets;
     private final OptionalInt portOffset;
-    private final List<URI> join;
     private final Map<String, URI> uplinks;
     private final Map<String, MemberId> givenIds;
 
@@ -70,10 +66,6 @@ final class RelayChecks {
         this.frontends = NamedValues.peerUrls(ClusterOptions.INITIAL_CLUSTER, flags.cluster.initialCluster, errors);
         this.targets = NamedValues.peerUrls(RelayFlags.TARGETS, flags.peering.targets, errors);
         this.portOffset = portOffset(flags.peering.targetPortOffset, errors);
-        this.join = Optional.ofNullable(flags.peering.join).stream()
-                .flatMap(urls -> Stream.of(urls.split(",", -1)))
-                .flatMap(url -> Values.peerUrl(RelayFlags.JOIN, url.strip(), errors).stream())
-                .toList();
         this.uplinks = NamedValues.singlePeerUrls(RelayFlags.UPLINKS, flags.peering.uplinks, errors);
         this.givenIds = NamedValues.parseSingle(
                 RelayFlags.MEMBER_IDS, flags.cluster.memberIds, MemberId::parse, Values.ID, errors);
@@ -117,7 +109,6 @@ final class RelayChecks {
             checkNames();
         }
         Optional<URI> listenUplink = Values.peerUrl(RelayFlags.LISTEN_UPLINK, flags.peering.listenUplink, errors);
-        Optional<URI> ownUplink = ownUplink(listenUplink);
         Optional<URI> listenNode = flags.api.address(errors);
         Optional<TokenFile> token = flags.api.token(errors);
         Optional<PeerTls> nodeTls = flags.api.tls(listenNode, errors);
@@ -143,7 +134,6 @@ final class RelayChecks {
                 .withSnapshotBytes(quota());
         Experiment experiment = flags.experiment.check(errors);
         Map<String, MemberId> ids = errors.isEmpty() ? ids() : Map.of();
-        Optional<FaultScript> script = errors.isEmpty() ? script(ids) : Optional.empty();
         errors.throwIfAny();
         Optional<String> local = Optional.ofNullable(flags.cluster.local);
         Optional<Identity> derived = Optional.of(ids)
@@ -157,7 +147,7 @@ final class RelayChecks {
                 .orElse(local.orElse("cluster"));
         Path folder = stateDir.orElseGet(() -> Folders.usual(owner, "relay"));
         DiscoveryOptions discovery =
-                new DiscoveryOptions(frontends, targets, portOffset, join, ownUplink, DiscoveryOptions.INTERVAL);
+                new DiscoveryOptions(frontends, targets, portOffset, uplinks, DiscoveryOptions.INTERVAL);
         return new Checked(
                 derived,
                 new IdentityLookup(discovery, local, cluster, tls, forwardProxy, folder),
@@ -175,21 +165,7 @@ final class RelayChecks {
                         folder,
                         snapshotDir,
                         limits,
-                        script.isPresent() ? experiment.withFaults() : experiment,
-                        script));
-    }
-
-    /** The URL that the other relays are told; empty if the relay listens at all addresses, and no option names one. */
-    private Optional<URI> ownUplink(Optional<URI> listenUplink) {
-        Optional<URI> own = Values.peerUrl(RelayFlags.ADVERTISE_UPLINK, flags.peering.advertiseUplink, errors)
-                .or(() -> listenUplink)
-                .filter(url -> !ANY_ADDRESS.matcher(UrlHost.of(url).name()).matches());
-        if (own.isEmpty() && listenUplink.isPresent() && !join.isEmpty()) {
-            errors.missing(
-                    RelayFlags.ADVERTISE_UPLINK,
-                    "the URL at which the other relays reach this one, which " + listenUplink.get() + " is not");
-        }
-        return own;
+                        experiment));
     }
 
     private long quota() {
@@ -237,22 +213,13 @@ final class RelayChecks {
     private Optional<String> optionOfUplinks() {
         return Stream.of(
                         flags.peering.uplinks == null ? null : RelayFlags.UPLINKS,
-                        flags.peering.listenUplink == null ? null : RelayFlags.LISTEN_UPLINK,
-                        flags.peering.join == null ? null : RelayFlags.JOIN,
-                        flags.peering.advertiseUplink == null ? null : RelayFlags.ADVERTISE_UPLINK)
+                        flags.peering.listenUplink == null ? null : RelayFlags.LISTEN_UPLINK)
                 .flatMap(Stream::ofNullable)
                 .findFirst();
     }
 
     /** With {@code --initial-cluster}, the options give the way to each of its members. */
     private void checkWaysToMembers() {
-        if (flags.peering.join != null) {
-            errors.add(
-                    RelayFlags.JOIN,
-                    flags.peering.join,
-                    "this option only without " + ClusterOptions.INITIAL_CLUSTER
-                            + ", because a relay that joins learns the members");
-        }
         String local = flags.cluster.local;
         if (local == null && optionOfUplinks().isEmpty()) {
             requireTargets(names);
@@ -260,9 +227,7 @@ final class RelayChecks {
             requireTargets(Set.of(local));
             List<String> others = new ArrayList<>(names);
             others.remove(local);
-            if (flags.peering.join == null) {
-                require(RelayFlags.UPLINKS, flags.peering.uplinks, others);
-            }
+            require(RelayFlags.UPLINKS, flags.peering.uplinks, others);
         }
     }
 
@@ -296,9 +261,7 @@ final class RelayChecks {
     private void checkWaysToLearn(boolean follows) {
         Stream.of(
                         follows ? null : RelayFlags.FOLLOW_MEMBERS + "=false",
-                        flags.peering.uplinks == null ? null : RelayFlags.UPLINKS,
-                        flags.cluster.memberIds == null ? null : RelayFlags.MEMBER_IDS,
-                        flags.experiment.faultsScript == null ? null : RelayFlags.FAULTS_SCRIPT)
+                        flags.cluster.memberIds == null ? null : RelayFlags.MEMBER_IDS)
                 .flatMap(Stream::ofNullable)
                 .forEach(option -> errors.missing(
                         ClusterOptions.INITIAL_CLUSTER,
@@ -311,7 +274,7 @@ final class RelayChecks {
                     "NAME=" + HttpUrl.EXPECTED_OF_PEER + " of a running member, or " + ClusterOptions.INITIAL_CLUSTER
                             + " for a new cluster");
         } else if (local != null) {
-            if (flags.peering.join == null || flags.peering.targetPortOffset == null) {
+            if (flags.peering.uplinks == null || flags.peering.targetPortOffset == null) {
                 require(RelayFlags.TARGETS, flags.peering.targets, Set.of(local));
             }
             given.stream()
@@ -367,7 +330,6 @@ final class RelayChecks {
         urls.put(
                 RelayFlags.TARGETS,
                 targets.values().stream().flatMap(List::stream).toList());
-        urls.put(RelayFlags.JOIN, join);
         urls.put(RelayFlags.UPLINKS, List.copyOf(uplinks.values()));
         return urls;
     }
@@ -429,19 +391,6 @@ final class RelayChecks {
             ids.put(name, id);
         });
         return ids;
-    }
-
-    private Optional<FaultScript> script(Map<String, MemberId> ids) {
-        String expected = "a file with a script for faults";
-        return Values.path(RelayFlags.FAULTS_SCRIPT, flags.experiment.faultsScript, expected, errors)
-                .flatMap(file -> {
-                    try {
-                        return Optional.of(FaultScript.read(file, name -> Optional.ofNullable(ids.get(name))));
-                    } catch (IOException | IllegalArgumentException e) {
-                        errors.add(RelayFlags.FAULTS_SCRIPT, file.toString(), expected, String.valueOf(e.getMessage()));
-                        return Optional.empty();
-                    }
-                });
     }
 
     private boolean isDirect(String name) {

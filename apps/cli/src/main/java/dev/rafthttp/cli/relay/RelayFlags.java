@@ -21,14 +21,11 @@ final class RelayFlags {
     static final String LISTEN_UPLINK = "--listen-uplink";
     static final String UPLINKS = "--uplinks";
     static final String TARGET_PORT_OFFSET = "--target-port-offset";
-    static final String JOIN = "--join";
-    static final String ADVERTISE_UPLINK = "--advertise-uplink";
     static final String FOLLOW_MEMBERS = "--follow-members";
     static final String MEMBER_IDS = "--member-ids";
     static final String CLUSTER_ID = "--cluster-id";
     static final String FORWARD_PATHS = "--forward-paths";
     static final String MAX_SNAPSHOT_DIR_BYTES = "--max-snapshot-dir-bytes";
-    static final String FAULTS_SCRIPT = "--faults-script";
 
     @ArgGroup(validate = false, order = 1, heading = "%nMember and cluster:%n")
     Cluster cluster = new Cluster();
@@ -52,7 +49,7 @@ final class RelayFlags {
     Limits limits = new Limits();
 
     @ArgGroup(validate = false, order = 8, heading = "%nExperiments:%n")
-    Experiments experiment = new Experiments();
+    ExperimentOptions experiment = new ExperimentOptions();
 
     @Mixin
     final ShutdownOptions shutdown = new ShutdownOptions();
@@ -103,18 +100,6 @@ final class RelayFlags {
         @Nullable String targetPortOffset;
 
         @Option(
-                names = JOIN,
-                paramLabel = "URL,…",
-                description = "with --local and without --initial-cluster, the uplink of a relay that runs already")
-        @Nullable String join;
-
-        @Option(
-                names = ADVERTISE_UPLINK,
-                paramLabel = "URL",
-                description = "with --local, the URL that it tells the other relays (default: --listen-uplink)")
-        @Nullable String advertiseUplink;
-
-        @Option(
                 names = LISTEN_UPLINK,
                 paramLabel = "URL",
                 description = "with --local, where the other members' relays reach this one")
@@ -123,8 +108,7 @@ final class RelayFlags {
         @Option(
                 names = UPLINKS,
                 paramLabel = "b=URL,…",
-                description =
-                        "with --local and --initial-cluster, where the relay of each other member listens for uplinks")
+                description = "with --local, where the relay of each other member listens, by the member's name or ID")
         @Nullable String uplinks;
 
         @Option(
@@ -152,13 +136,5 @@ final class RelayFlags {
                         "with --local, the most that snapshots may take there; 0: none is kept, and none can be resumed"
                                 + " (default: all of the disk but a twentieth, or but 1GiB of a large one)")
         @Nullable String maxSnapshotDirBytes;
-    }
-
-    static final class Experiments extends ExperimentOptions {
-        @Option(
-                names = FAULTS_SCRIPT,
-                paramLabel = "FILE",
-                description = "YAML that says when to make which faults; a report follows at the end")
-        @Nullable String faultsScript;
     }
 }

@@ -61,5 +61,5 @@ record Status(
 
     record Counts(long out, Map<String, Long> dropped) {}
 
-    record Unrouted(String name, String reason, String fix) {}
+    record Unrouted(String name, String reason) {}
 }

@@ -68,7 +68,7 @@ final class StatusReport {
         if (raft.groups() != null && raft.groups().states().getOrDefault("leaderless", 0) > 0) {
             all.add("Groups without a leader: " + raft.groups().states().get("leaderless"));
         }
-        each(status.unrouted()).forEach(it -> all.add(it.name() + " has no route: " + it.reason() + "\n  " + it.fix()));
+        each(status.unrouted()).forEach(it -> all.add(it.name() + " has no route: " + it.reason()));
         raft.unreachable().forEach(id -> all.add(name(id) + " is unreachable"));
         names.byId().keySet().stream().filter(this::isMute).forEach(id -> all.add(name(id) + " does not respond"));
         Stream.concat(

@@ -35,7 +35,7 @@ class InsertionTest {
                 .startsWith("# Cluster ffffffffffffffff: a relay beside each member.")
                 .containsSubsequence(
                         "--local a --listen-uplink https://one:2480",
-                        "--join https://[fd00::2]:2480",
+                        "--uplinks b=https://[fd00::2]:2480",
                         "--targets a=https://127.0.0.1:21380,a=https://one:2380",
                         "--peer-cert-file FILE",
                         "etcdctl member update b --peer-urls=https://127.0.0.1:11380",
@@ -66,7 +66,7 @@ class InsertionTest {
         InsertionCheck check = InsertionCheck.of(
                 JsonParser.parseString("""
                 {members: [{id: a1, name: a}, {id: b1, name: b}, {id: c1, name: c}], corrupt: 2,
-                 unrouted: [{id: c1, name: c, reason: why, fix: how}],
+                 unrouted: [{id: c1, name: c, reason: why}],
                  proxies: [{member: a1, peers: [{id: b1, lanes: %s}, {id: c1, lanes: %s}]}]}
                 """.formatted(half, half)).getAsJsonObject());
 

@@ -155,19 +155,12 @@ class RelayChecksTest {
     }
 
     @Test
-    void shouldLookTheClusterUpWhenARelayJoins() {
+    void shouldLookTheClusterUpWhenThereAreUplinksAndNoInitialCluster() {
         besideB();
-        flags.peering.uplinks = null;
-        flags.peering.join = "http://10.0.0.1:2480";
-        assertThat(errors()).singleElement().asString().contains("--join", "only without --initial-cluster");
-
         flags.cluster.initialCluster = null;
-        flags.peering.listenUplink = "http://0.0.0.0:2480";
-        assertThat(errors()).singleElement().asString().startsWith("--advertise-uplink is missing");
 
-        flags.peering.advertiseUplink = "http://b:2480";
         assertThat(check().derived()).isEmpty();
-        assertThat(check().lookup().discovery().ownUplink()).contains(URI.create("http://b:2480"));
+        assertThat(check().lookup().discovery().uplinks()).containsOnlyKeys("a", "c");
         assertThat(check().lookup().stateDir()).isEqualTo(Path.of("./b.rafthttp/relay"));
     }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.discovery;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.UrlHost;
 import java.net.URI;
 import java.time.Duration;
@@ -16,16 +17,14 @@ import java.util.stream.Stream;
  * @param initial the frontends in {@code --initial-cluster}, by name
  * @param targets where members may listen, by name or ID, the preferred URL first
  * @param portOffset a member may also listen at its peer URL with this added to the port; empty: there is no such rule
- * @param join the uplinks of some other relays
- * @param ownUplink where the other relays reach this one; empty if it is alone, or does not know
+ * @param uplinks where the relays of the other members listen, by name or ID
  * @param interval the pause between two questions to a target
  */
 public record DiscoveryOptions(
         Map<String, List<URI>> initial,
         Map<String, List<URI>> targets,
         OptionalInt portOffset,
-        List<URI> join,
-        Optional<URI> ownUplink,
+        Map<String, URI> uplinks,
         Duration interval) {
     /** As long as etcd's election timeout, and about as long as a member needs to start. */
     public static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -44,8 +43,12 @@ public record DiscoveryOptions(
                 .toList();
     }
 
-    /** Where the rule puts a member. */
-    public List<URI> byRule(ListedMember member) {
+    /** The configured uplink of a member's relay. */
+    public Optional<URI> uplinkOf(String name, MemberId id) {
+        return Optional.ofNullable(uplinks.getOrDefault(id.toString(), uplinks.get(name)));
+    }
+
+    private List<URI> byRule(ListedMember member) {
         return portOffset.stream()
                 .boxed()
                 .flatMap(offset -> member.peerUrls().stream().flatMap(url -> shifted(url, offset).stream()))

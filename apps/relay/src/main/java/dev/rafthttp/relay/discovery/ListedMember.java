@@ -10,10 +10,8 @@ import java.util.Optional;
  *
  * @param name empty until the member has started for the first time, or if options could not spell it
  * @param peerUrls its advertised peer URLs, without those that are not http or https
- * @param uplink where the relay beside it listens; only in the list of a relay that knows it
  */
-public record ListedMember(
-        MemberId id, Optional<String> name, List<URI> peerUrls, boolean learner, Optional<URI> uplink) {
+public record ListedMember(MemberId id, Optional<String> name, List<URI> peerUrls, boolean learner) {
     public ListedMember {
         peerUrls = List.copyOf(peerUrls);
     }

@@ -8,7 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.json.StrictJson;
 import dev.rafthttp.internal.util.LogText;
-import java.math.BigInteger;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -19,7 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a cluster, as one member or relay knows them. It may be stale, and nothing in it says how stale. Immutable.
+ * The members of a cluster, as one member knows them. It may be stale, and nothing in it says how stale. Immutable.
  */
 public record MemberList(ClusterId cluster, List<ListedMember> members) {
     /** About a thousand members. */
@@ -27,10 +26,6 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
 
     /** Names go into options, logs and commands for a shell. */
     private static final Pattern NAME = Pattern.compile("\\w[\\w.:@+-]{0,252}");
-
-    /** WIRE: etcd's {@code membership.Member}, whose ID is a decimal number. Only relays add {@code uplink}. */
-    private record Entry(
-            BigInteger id, Optional<String> name, List<URI> peerURLs, boolean isLearner, Optional<URI> uplink) {}
 
     public MemberList {
         members = List.copyOf(members);
@@ -67,8 +62,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
                     elements("peerURLs", json.get("peerURLs")).stream()
                             .flatMap(url -> url(text(url)).stream())
                             .toList(),
-                    text(json.get("isLearner")).equals("true"),
-                    url(text(json.get("uplink"))));
+                    text(json.get("isLearner")).equals("true"));
             if (members.put(member.id(), member) != null) {
                 throw new IllegalArgumentException("member " + member.id() + " is listed twice");
             }
@@ -124,17 +118,5 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
 
     public Optional<ListedMember> find(MemberId id) {
         return members.stream().filter(member -> member.id().equals(id)).findAny();
-    }
-
-    /** The members in the form of {@code GET /members}, to be written in JSON. */
-    public Object document() {
-        return members.stream()
-                .map(member -> new Entry(
-                        new BigInteger(Long.toUnsignedString(member.id().value())),
-                        member.name(),
-                        member.peerUrls(),
-                        member.learner(),
-                        member.uplink()))
-                .toList();
     }
 }

@@ -13,7 +13,6 @@ import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SystemScheduler;
-import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -33,12 +32,11 @@ import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
-import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.Scheduler;
 
-/** Asks members and other relays for their lists of members. Used by one thread at a time; any thread may close it. */
+/** Asks members for their lists of members. Used by one thread at a time; any thread may close it. */
 public final class MemberListClient implements AutoCloseable {
     /** A member that hangs delays what the others have to say by this long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -67,10 +65,9 @@ public final class MemberListClient implements AutoCloseable {
      * What was asked, and what came of it.
      *
      * @param list empty if there was no response, or a wrong one
-     * @param from the member beside the relay that has responded
      * @param failure why there is no list
      */
-    public record Reply(URI url, Optional<MemberList> list, Optional<MemberId> from, String failure) {
+    public record Reply(URI url, Optional<MemberList> list, String failure) {
         /** The list, if it is of this cluster. */
         public Optional<MemberList> of(ClusterId cluster) {
             return list.filter(found -> found.cluster().equals(cluster));
@@ -104,16 +101,9 @@ public final class MemberListClient implements AutoCloseable {
         return list(target, request(target, Protocol.MEMBERS_PATH, member, isAlone));
     }
 
-    /**
-     * Asks another relay. Never completes exceptionally.
-     *
-     * @param member whose certificate it must have; empty if that is not known
-     * @param own is told to it
-     */
-    public CompletableFuture<Reply> askRelay(URI uplink, Optional<MemberId> member, Optional<Announcement> own) {
-        Request request = request(uplink, PeerPaths.RELAYS_PATH, member, true);
-        own.ifPresent(told -> told.parameters().forEach(request.method(HttpMethod.POST)::param));
-        return list(uplink, request);
+    /** Asks the member behind an uplink, whose relay forwards the request. Never completes exceptionally. */
+    public CompletableFuture<Reply> askThrough(URI uplink) {
+        return list(uplink, request(uplink, Protocol.MEMBERS_PATH, Optional.empty(), true));
     }
 
     /**
@@ -159,8 +149,7 @@ public final class MemberListClient implements AutoCloseable {
     private static CompletableFuture<Reply> list(URI url, Request request) {
         return send(request)
                 .thenApply(response -> reply(url, response))
-                .exceptionally(failure ->
-                        new Reply(url, Optional.empty(), Optional.empty(), Failures.brief(Failures.cause(failure))));
+                .exceptionally(failure -> new Reply(url, Optional.empty(), Failures.brief(Failures.cause(failure))));
     }
 
     private static Reply reply(URI url, ContentResponse response) {
@@ -169,15 +158,9 @@ public final class MemberListClient implements AutoCloseable {
             return new Reply(
                     url,
                     Optional.empty(),
-                    Optional.empty(),
                     "it responded with " + response.getStatus() + ", and not with the members of a cluster");
         }
-        return new Reply(
-                url,
-                Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())),
-                Optional.ofNullable(response.getHeaders().get(Protocol.SERVER_FROM))
-                        .map(MemberId::parse),
-                "");
+        return new Reply(url, Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())), "");
     }
 
     private synchronized HttpClient client(Way way) {

@@ -23,9 +23,6 @@ public final class PeerPaths {
     /** The form of a further path, for messages. */
     public static final String EXPECTED = "METHOD:/PATH or METHOD:/PATH/*, not below /raft, as in GET:/debug/pprof/*";
 
-    /** Where relays exchange their uplinks. */
-    public static final String RELAYS_PATH = "/raft/relays";
-
     private static final String ATTRIBUTE = Route.class.getName();
     private static final Pattern PATH = Pattern.compile("/[A-Za-z0-9._~/-]*");
     private static final Pattern NOT_CANONICAL = Pattern.compile("//|/\\.\\.?(/|$)");
@@ -47,11 +44,10 @@ public final class PeerPaths {
             new Rule("POST", "/leases/internal", Route.Kind.PEER_API));
 
     /** Only the paths of etcd. */
-    public static final PeerPaths ETCD = new PeerPaths(List.of(), false, false);
+    public static final PeerPaths ETCD = new PeerPaths(List.of(), false);
 
     private final List<Rule> further;
     private final boolean takesUploads;
-    private final boolean servesRelays;
 
     /** @param path with {@code /*} at its end for all paths below */
     private record Rule(String method, String path, Route.Kind kind) {
@@ -60,20 +56,14 @@ public final class PeerPaths {
         }
     }
 
-    private PeerPaths(List<Rule> further, boolean takesUploads, boolean servesRelays) {
+    private PeerPaths(List<Rule> further, boolean takesUploads) {
         this.further = further;
         this.takesUploads = takesUploads;
-        this.servesRelays = servesRelays;
     }
 
     /** A copy that also has the paths of resumable uploads, for the uplink. */
     public PeerPaths withUploads() {
-        return new PeerPaths(further, true, servesRelays);
-    }
-
-    /** A copy that also has {@link #RELAYS_PATH}, for the uplink. */
-    public PeerPaths withRelays() {
-        return new PeerPaths(further, takesUploads, true);
+        return new PeerPaths(further, true);
     }
 
     /**
@@ -92,8 +82,7 @@ public final class PeerPaths {
         return new PeerPaths(
                 Stream.concat(further.stream(), Stream.of(new Rule(parts.group(1), path, Route.Kind.EXTRA)))
                         .toList(),
-                takesUploads,
-                servesRelays);
+                takesUploads);
     }
 
     /** The route of a request, which is kept with it. */
@@ -122,9 +111,6 @@ public final class PeerPaths {
         }
         if (takesUploads && (path.equals(Protocol.UPLOADS_PATH) || path.startsWith(Protocol.UPLOADS_PATH + "/"))) {
             return new Route(Route.Kind.UPLOAD, target, Optional.empty());
-        }
-        if (servesRelays && path.equals(RELAYS_PATH) && (method.equals("GET") || method.equals("POST"))) {
-            return new Route(Route.Kind.RELAYS, target, Optional.empty());
         }
         Optional<Rule> known =
                 OF_ETCD.stream().filter(rule -> rule.covers(path)).findFirst();

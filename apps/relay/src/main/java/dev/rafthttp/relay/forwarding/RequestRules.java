@@ -33,7 +33,7 @@ final class RequestRules {
                                 .map(failure -> new Refused(failure.refusal(), failure.why())))
                         .or(() -> route.kind() == Route.Kind.SNAPSHOT ? checkHasBody(request) : Optional.empty());
             case PEER_API -> checkLength(request);
-            case STREAM, UPLOAD, RELAYS, EXTRA, REFUSED -> route.refused();
+            case STREAM, UPLOAD, EXTRA, REFUSED -> route.refused();
         };
     }
 

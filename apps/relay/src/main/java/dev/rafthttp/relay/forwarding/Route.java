@@ -20,8 +20,6 @@ public record Route(Kind kind, String target, Optional<Refused> refused) {
         SNAPSHOT,
         /** A request of a resumable upload from another relay. Served by the relay itself. */
         UPLOAD,
-        /** Another relay asks for uplinks, or announces its own. Served by the relay itself. */
-        RELAYS,
         /** What else members ask each other, with a small body or none. It names no sender. */
         PEER_API,
         /** Forwarded because an option says so. */

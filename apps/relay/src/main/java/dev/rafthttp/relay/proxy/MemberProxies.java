@@ -54,7 +54,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import org.eclipse.jetty.server.Request;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,7 +85,6 @@ public final class MemberProxies implements AutoCloseable {
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
     private final Optional<FileSnapshotStore> uploads;
-    private Optional<Request.Handler> relays = Optional.empty();
 
     /**
      * @param log receives the events
@@ -134,11 +132,6 @@ public final class MemberProxies implements AutoCloseable {
         } catch (RejectedExecutionException closed) {
             LOG.trace("nothing is dialled while the relay closes", closed);
         }
-    }
-
-    /** Lets a handler handle what other relays ask at the uplink. Call before {@link #start}. */
-    public synchronized void serveRelays(Request.Handler directory) {
-        relays = Optional.of(directory);
     }
 
     /**
@@ -192,7 +185,6 @@ public final class MemberProxies implements AutoCloseable {
                         crossing,
                         instance ->
                                 all().stream().anyMatch(each -> each.instance().equals(instance))),
-                relays.filter(directory -> topology.isLocal(member.id())),
                 couplings,
                 events,
                 threads,

@@ -83,7 +83,6 @@ public final class MemberProxy implements AutoCloseable {
      * @param member the member that it proxies
      * @param callback takes the messages that its streams bring
      * @param faults made in what is posted to it
-     * @param relays handles the requests of other relays; empty unless the member is the local one
      * @param couplings decide when its streams open and close
      * @param events are told what its frontend refuses, and of its snapshots
      * @param threads shared by all member proxies
@@ -97,7 +96,6 @@ public final class MemberProxy implements AutoCloseable {
             RaftCallback callback,
             PostFaults faults,
             Snapshots snapshots,
-            Optional<Request.Handler> relays,
             Couplings couplings,
             RelayEvents events,
             RelayThreads threads,
@@ -112,8 +110,7 @@ public final class MemberProxy implements AutoCloseable {
                 .executor(threads.pool())
                 .scheduler(threads.timer())
                 .build();
-        PeerPaths ofMembers = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
-        this.paths = relays.isPresent() ? ofMembers.withRelays() : ofMembers;
+        this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
         ListeningTransport.Builder builder = ListeningTransport.builder(config, callback)
                 .listeners(traffic.streamsOf(member.id()))
                 .listeners(List.of(events.snapshotsOf(member.id())))
@@ -143,7 +140,7 @@ public final class MemberProxy implements AutoCloseable {
                 snapshots.uplink(),
                 transport.tls(),
                 topology.forwardProxyTo(member.id()));
-        Handler routed = new Router(paths, servlets, relays, certified(forwarder));
+        Handler routed = new Router(paths, servlets, certified(forwarder));
         Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
         Handler watched = new RefusalWatch(
                 member.id(), paths, traffic::isKnown, events, sender -> heard(sender, traffic), guarded);
@@ -168,23 +165,21 @@ public final class MemberProxy implements AutoCloseable {
         return switch (paths.routeOf(request).kind()) {
             case STREAM, MESSAGE, SNAPSHOT, UPLOAD ->
                 Refusal.isFromMember(topology.cluster(), request.getHeaders()::get);
-            case PEER_API, RELAYS -> true;
+            case PEER_API -> true;
             case EXTRA, REFUSED -> false;
         };
     }
 
-    /** Gives streams and uploads to the transport, the questions of relays to their handler, and all other requests to the forwarder. */
+    /** Gives streams and uploads to the transport, and all other requests to the forwarder. */
     private static final class Router extends Handler.Sequence {
         private final PeerPaths paths;
         private final Handler transport;
-        private final Optional<Request.Handler> relays;
         private final Handler others;
 
-        Router(PeerPaths paths, Handler transport, Optional<Request.Handler> relays, Handler others) {
+        Router(PeerPaths paths, Handler transport, Handler others) {
             super(transport, others);
             this.paths = paths;
             this.transport = transport;
-            this.relays = relays;
             this.others = others;
         }
 
@@ -192,7 +187,6 @@ public final class MemberProxy implements AutoCloseable {
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             Request.Handler handler = switch (paths.routeOf(request).kind()) {
                 case STREAM, UPLOAD -> transport;
-                case RELAYS -> relays.orElseThrow();
                 case MESSAGE, SNAPSHOT, PEER_API, EXTRA, REFUSED -> others;
             };
             return handler.handle(request, response, callback);

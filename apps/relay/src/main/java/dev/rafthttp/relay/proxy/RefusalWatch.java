@@ -60,7 +60,7 @@ final class RefusalWatch extends Handler.Wrapper {
             case STREAM -> Optional.of(RelayEvents.RequestKind.STREAM);
             case MESSAGE -> Optional.of(RelayEvents.RequestKind.POST);
             case SNAPSHOT, UPLOAD -> Optional.of(RelayEvents.RequestKind.SNAPSHOT);
-            case PEER_API, RELAYS, EXTRA, REFUSED -> Optional.empty();
+            case PEER_API, EXTRA, REFUSED -> Optional.empty();
         };
     }
 

@@ -2,7 +2,7 @@ package dev.rafthttp.relay.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.relay.fixture.ListingMember;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -36,7 +36,7 @@ public class MemberListFuzzTest {
         } catch (IllegalArgumentException refused) {
             return;
         }
-        byte[] told = Documents.text(list.document()).getBytes(StandardCharsets.UTF_8);
+        byte[] told = ListingMember.json(list).getBytes(StandardCharsets.UTF_8);
         assertThat(MemberList.parse(list.cluster(), told)).isEqualTo(list);
         assertThat(list.members()).extracting(ListedMember::id).doesNotHaveDuplicates();
     }

@@ -82,7 +82,7 @@ public class PeerPathsFuzzTest {
                             case MESSAGE -> EtcdHandler.PIPELINE;
                             case SNAPSHOT -> EtcdHandler.SNAPSHOT;
                             case STREAM -> EtcdHandler.STREAM;
-                            case UPLOAD, RELAYS, PEER_API, EXTRA, REFUSED -> EtcdHandler.OTHER;
+                            case UPLOAD, PEER_API, EXTRA, REFUSED -> EtcdHandler.OTHER;
                         });
         if (route.kind() != Route.Kind.STREAM) {
             assertThat(onward.getMethod()).isEqualTo(method);

@@ -1,0 +1,97 @@
+package dev.rafthttp.relay;
+
+import static dev.rafthttp.relay.fixture.ListingMember.added;
+import static dev.rafthttp.relay.fixture.ListingMember.voter;
+import static dev.rafthttp.relay.fixture.Relays.A;
+import static dev.rafthttp.relay.fixture.Relays.B;
+import static dev.rafthttp.relay.fixture.Relays.C;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.ListedMember;
+import dev.rafthttp.relay.fixture.ListingMember;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.Topology;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Relays beside members follow etcd's membership, and take the uplinks from their options or their API. */
+class UplinkMembershipIT {
+    private final ListingMember a = new ListingMember(Relays.freeUrl());
+    private final List<AutoCloseable> running = new ArrayList<>(List.of(a));
+    private final ListedMember listedA = voter(A, Relays.freeUrl());
+    private final ListedMember listedB = voter(B, Relays.freeUrl());
+    private final ListedMember listedC = added(C, Relays.freeUrl());
+    private final URI uplinkOfA = Relays.freeUrl();
+    private final URI uplinkOfC = Relays.freeUrl();
+
+    @TempDir
+    private Path folder;
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
+    }
+
+    /** Starts a relay as with only {@code --local}, {@code --targets}, {@code --listen-uplink} and {@code --uplinks}. */
+    private FollowingRelay start(String name, URI target, URI uplink, Map<String, URI> uplinks)
+            throws InterruptedException {
+        Path state = folder.resolve(name);
+        DiscoveryOptions discovery =
+                FollowingRelay.discovery(Map.of(name, List.of(target)), OptionalInt.empty(), uplinks);
+        Identity identity = new IdentityLookup(
+                        discovery, Optional.of(name), Optional.empty(), Optional.empty(), Optional.empty(), state)
+                .await(new CountDownLatch(1))
+                .orElseThrow();
+        Topology topology = new Topology(identity.cluster(), identity.local(), Optional.of(uplink), Optional.empty());
+        FollowingRelay relay = new FollowingRelay(new LogNames(), topology, discovery, identity, state);
+        running.add(relay);
+        return relay;
+    }
+
+    @Test
+    void shouldLearnTheClusterThroughAnUplinkWhenItsMemberHasNotStarted() throws InterruptedException {
+        a.lists(listedA, listedB, listedC);
+        URI uplinkOfB = Relays.freeUrl();
+        FollowingRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
+        assertThat(ofA.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
+        ofA.awaitUnrouted(C, "--uplinks has no uplink for it; set one with PUT /v1/members/c");
+
+        FollowingRelay ofC = start("new", Relays.freeUrl(), uplinkOfC, Map.of("member-a", uplinkOfA, "b", uplinkOfB));
+        assertThat(ofC.awaitMember(C).name()).isEqualTo("new");
+        assertThat(ofC.awaitMember(A).nextHop()).isEqualTo(uplinkOfA);
+        assertThat(ofC.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
+    }
+
+    @Test
+    void shouldPreferTheOptionToTheStateAndTheApiToBothWhenAnUplinkMoves() throws InterruptedException {
+        a.lists(listedA, listedB);
+        FollowingRelay before = start("member-a", a.url(), uplinkOfA, Map.of("member-b", Relays.freeUrl()));
+        before.awaitMember(B);
+        running.remove(before);
+        before.close();
+
+        URI configured = Relays.freeUrl();
+        FollowingRelay relay = start("member-a", a.url(), uplinkOfA, Map.of("member-b", configured));
+        await().until(() -> relay.awaitMember(B).nextHop().equals(configured));
+
+        URI moved = Relays.freeUrl();
+        assertThat(relay.request("PUT /v1/members/b", "{\"uplink\":\"" + moved + "\"}"))
+                .contains(" 200 ");
+        a.awaitRounds();
+        assertThat(relay.awaitMember(B).nextHop()).isEqualTo(moved);
+    }
+}
