@@ -2017,7 +2017,7 @@ components:
                   type: [number, "null"]
     Status:
       type: object
-      required: [member, cluster, run, raft, node, refused, refusedConnections, refusedPeerRequests, errors, peers]
+      required: [member, cluster, run, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
       additionalProperties: false
       properties:
         member:
@@ -2084,9 +2084,6 @@ components:
             pattern: "^[45][0-9]{2}$"
           additionalProperties:
             $ref: "#/components/schemas/Count"
-        errors:
-          description: The requests and streams that an error of the JVM, such as a lack of memory, has ended.
-          $ref: "#/components/schemas/Count"
         peers:
           type: array
           items:

@@ -9,9 +9,4 @@ public final class MemoryLimitException extends RaftTransportException {
     public MemoryLimitException(String message) {
         super(message);
     }
-
-    /** The heap itself was exhausted. */
-    public MemoryLimitException(String message, OutOfMemoryError cause) {
-        super(message, cause);
-    }
 }

@@ -106,10 +106,6 @@ public final class FileSnapshotStore implements SnapshotStore {
             long bytes = write(temporary, data);
             SafeFiles.rename(temporary, path(term, index));
             return bytes;
-        } catch (OutOfMemoryError e) {
-            discard(temporary, e);
-            // Only this data is lost, and its sender is told so.
-            throw new IOException("out of memory while storing snapshot data", e);
         } catch (IOException | RuntimeException | Error e) {
             discard(temporary, e);
             throw e;

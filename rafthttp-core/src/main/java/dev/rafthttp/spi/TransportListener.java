@@ -20,13 +20,6 @@ public interface TransportListener {
     PeerListener forPeer(MemberId id);
 
     /**
-     * An {@link Error} of the JVM, such as a lack of memory, ended an exchange: a stream or a post in either direction, or
-     * another request of a peer or an unauthenticated client. It has received a response, or its connection has been
-     * closed, and the error logged.
-     */
-    default void exchangeFailed() {}
-
-    /**
      * The listener for a member that is not a peer, to which Raft sends a message. The transport calls this for every
      * such message, which is then {@linkplain PeerListener#dropped dropped}.
      */

@@ -128,8 +128,7 @@ public final class Relay implements Service {
                 options.nodeTls(),
                 new ReaderLimit(
                         options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH),
-                options.limits().apiConnections(),
-                traffic::exchangeFailed);
+                options.limits().apiConnections());
     }
 
     /** The directory for the uploads of other relays, if there are any and the quota is not 0. */

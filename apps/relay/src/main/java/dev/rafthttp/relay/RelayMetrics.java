@@ -75,8 +75,7 @@ final class RelayMetrics {
                         () -> unrouted.get().size()),
                 Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)),
                 Collectors.refusedPeerRequests(() -> sum(proxies, MemberProxy::refusedRequests)),
-                Collectors.nativeBytes(encoding),
-                Collectors.errors(traffic::errors));
+                Collectors.nativeBytes(encoding));
     }
 
     private static <K> Map<K, Long> sum(MemberProxies proxies, Function<MemberProxy, Map<K, Long>> counts) {

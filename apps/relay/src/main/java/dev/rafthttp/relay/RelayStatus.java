@@ -34,7 +34,6 @@ final class RelayStatus {
      * @param form {@code alone} or {@code uplink}
      * @param decodeErrors the sum of all directions; the same holds for {@code corrupt}
      * @param refused the number of refused requests to the API, by the status of the response
-     * @param errors how many requests and streams an error of the JVM has ended
      * @param others the messages whose sender or receiver is not a member
      */
     private record Document(
@@ -49,7 +48,6 @@ final class RelayStatus {
             long decodeErrors,
             long corrupt,
             Map<Integer, Long> refused,
-            long errors,
             List<Counts> directions,
             Counts others,
             List<OneProxy> proxies) {}
@@ -133,7 +131,6 @@ final class RelayStatus {
                 sum(directions, others, Counts::decodeErrors),
                 sum(directions, others, Counts::corrupt),
                 refused,
-                traffic.errors(),
                 directions,
                 others,
                 proxies.all().stream().map(OneProxy::of).toList());

@@ -16,7 +16,6 @@ import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 
 /**
@@ -31,7 +30,6 @@ public final class NodeCallback implements GroupCallback {
     private final Tap tap;
     private final RaftObserver raft;
     private final MemberId member;
-    private final LongAdder errors;
     private final boolean unknownTypes;
 
     /**
@@ -39,7 +37,6 @@ public final class NodeCallback implements GroupCallback {
      * @param tap gets a copy of each message
      * @param raft is shown each message, and slow links
      * @param member the node's own ID
-     * @param errors counts the exchanges with peers that an error of the JVM has ended
      * @param unknownTypes whether the node gets messages of unknown types
      */
     public NodeCallback(
@@ -50,7 +47,6 @@ public final class NodeCallback implements GroupCallback {
             Tap tap,
             RaftObserver raft,
             MemberId member,
-            LongAdder errors,
             boolean unknownTypes) {
         this.unknownTypes = unknownTypes;
         this.node = node;
@@ -60,7 +56,6 @@ public final class NodeCallback implements GroupCallback {
         this.tap = tap;
         this.raft = raft;
         this.member = member;
-        this.errors = errors;
     }
 
     @Override
@@ -126,10 +121,6 @@ public final class NodeCallback implements GroupCallback {
                 };
             }
 
-            @Override
-            public void exchangeFailed() {
-                errors.increment();
-            }
         };
     }
 }

@@ -47,7 +47,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.Handler;
@@ -108,7 +107,6 @@ public final class Sidecar implements Service {
         raft = new RaftObserver(Optional.of(options.member()));
         NodeEvents told = new NodeEvents(log, options.member(), options.names());
         events = new EventsApi(log);
-        LongAdder errors = new LongAdder();
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         Optional<NodeFaults> nodeFaults = faults.map(made -> new NodeFaults(made, options.member()));
         NodeCallback node = new NodeCallback(
@@ -119,7 +117,6 @@ public final class Sidecar implements Service {
                 tap,
                 raft,
                 options.member(),
-                errors,
                 options.unknownTypes());
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
                 folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
@@ -167,8 +164,7 @@ public final class Sidecar implements Service {
                         outgoing,
                         options.limits().encoding(),
                         transport::refusedConnections,
-                        transport::refusedRequests,
-                        errors::sum)));
+                        transport::refusedRequests)));
         history = metricsApi.history(SHOWN);
         health = new Health(transport::threads);
         Handler handler = new NodeApi(
@@ -184,8 +180,7 @@ public final class Sidecar implements Service {
                         log,
                         options.names(),
                         transport::refusedConnections,
-                        transport::refusedRequests,
-                        errors::sum),
+                        transport::refusedRequests),
                 events,
                 snapshots,
                 tap,
@@ -201,8 +196,7 @@ public final class Sidecar implements Service {
                 options.nodeTls(),
                 around.apply(new ReaderLimit(
                         options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH)),
-                options.limits().apiConnections(),
-                errors::increment);
+                options.limits().apiConnections());
     }
 
     private void later(Runnable task, long delayMillis) {

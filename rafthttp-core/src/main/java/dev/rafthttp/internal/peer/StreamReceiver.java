@@ -93,9 +93,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private int envelopesInTurn;
     private long signalledPosition;
 
-    /** Whether Raft is being called. It stays true if Raft threw an exception. */
-    private boolean withRaft;
-
     /** How many link heartbeats had come when they were last compared with the clock, and when that was. */
     private long checkedHeartbeats;
 
@@ -224,14 +221,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         } catch (CorruptFrameException | FrameTooLargeException e) {
             stats.corrupt(type);
             throw e;
-        } catch (OutOfMemoryError e) {
-            if (withRaft) {
-                throw e;
-            }
-            throw new MemoryLimitException(
-                    "the frame at offset " + decoder.offset() + " does not fit in the heap of "
-                            + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
-                    e);
         }
     }
 
@@ -384,9 +373,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     public boolean message(Message message, int encodedBytes) {
         failIfClosed();
-        withRaft = true;
         CompletionStage<Void> taken = taker.take(type.lane(), message);
-        withRaft = false;
         if (taken == null) {
             increment(refused);
             return true;
@@ -403,9 +390,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     @Override
     public boolean envelope(Envelope envelope, int encodedBytes) {
         failIfClosed();
-        withRaft = true;
         GroupBacklogs.Result result = Objects.requireNonNull(groups).take(envelope, encodedBytes, deliveredLate);
-        withRaft = false;
         position.setRelease(position.getPlain() + GroupFrames.cost(encodedBytes));
         if (result == GroupBacklogs.Result.DROPPED) {
             increment(refused);

@@ -46,11 +46,6 @@ public final class Listeners {
         all.forEach(each -> guarded(() -> event.accept(each.forUnknown(id))));
     }
 
-    /** As {@link TransportListener#exchangeFailed}. */
-    public void exchangeFailed() {
-        all.forEach(each -> guarded(each::exchangeFailed));
-    }
-
     private void guarded(Runnable call) {
         try {
             call.run();

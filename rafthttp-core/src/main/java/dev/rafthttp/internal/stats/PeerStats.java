@@ -17,7 +17,6 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
@@ -58,7 +57,6 @@ public class PeerStats {
     private final MemberId peer;
     private final Supplier<List<URI>> urls;
     private final Dialect dialect;
-    private final Listeners transport;
     private final Listeners.OfPeer listeners;
     private final RaftReports reports;
     private final Clock clock;
@@ -110,7 +108,6 @@ public class PeerStats {
         this.peer = peer;
         this.urls = urls;
         this.dialect = dialect;
-        this.transport = transport;
         this.listeners = transport.forPeer(peer);
         this.reports = reports;
         this.clock = scheduler;
@@ -258,7 +255,6 @@ public class PeerStats {
      */
     public void failed(StreamType type, Throwable cause) {
         listeners.tell(each -> each.failed(type.lane()));
-        countIfError(cause);
         LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
     }
 
@@ -354,7 +350,6 @@ public class PeerStats {
             follower.failed(1);
         }
         failure(Lane.PIPELINE, cause);
-        countIfError(cause);
         activity.postFailed();
         if (m.getType() == MessageType.MsgSnap) {
             reportSnapshot(group, m, SnapshotStatus.FAILURE);
@@ -493,7 +488,6 @@ public class PeerStats {
 
     /** An accepted stream that the peer writes has closed. */
     public void ended(StreamType type, Throwable cause) {
-        countIfError(cause);
         if (dialect == Dialect.ETCD) {
             activity.detached();
         }
@@ -637,12 +631,6 @@ public class PeerStats {
 
     private String place() {
         return urls.get().stream().map(URI::toString).collect(Collectors.joining(", "));
-    }
-
-    private void countIfError(Throwable cause) {
-        if (Failures.isByError(cause)) {
-            transport.exchangeFailed();
-        }
     }
 
     private void failure(Lane lane, Throwable cause) {

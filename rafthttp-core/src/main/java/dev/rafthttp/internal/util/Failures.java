@@ -17,16 +17,6 @@ public final class Failures {
         return isWrapped && cause != null ? cause(cause) : failure;
     }
 
-    /** Whether an {@link Error}, such as a lack of memory, is the failure or one of its causes. */
-    public static boolean isByError(@Nullable Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof Error) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /**
      * Describes a failure in a few words. Only exceptions of the network and of TLS are quoted, because their messages
      * are written for people. Jetty's messages describe its inner state at length, and differ each time.

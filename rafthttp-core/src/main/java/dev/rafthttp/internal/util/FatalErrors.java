@@ -1,19 +1,8 @@
 package dev.rafthttp.internal.util;
 
 /**
- * Passes on an {@link Error} after which nobody knows the state of Raft or of a queue. The rules for an
- * {@code OutOfMemoryError}:
- *
- * <ul>
- *   <li>While the bytes of one stream or request are collected, decoded or handled, the error ends only that stream or
- *       request. The collected bytes are released. The stream is closed, or the request gets status 503 or its
- *       connection closed. A line is logged.
- *   <li>While Raft or a queue takes a message, and everywhere else, nobody knows what was half done. The stream or request ends as well. The
- *       error then goes to the thread's uncaught exception handler, where the user decides. The executables end their
- *       process.
- * </ul>
- *
- * <p>A {@code StackOverflowError} or an {@code AssertionError} that Raft throws only ends the stream or request.
+ * Reports a {@link VirtualMachineError} after which the state of Raft or of a queue is unknown. The transport does not try
+ * to recover from one: the application's uncaught exception handler decides, and the executables exit.
  */
 public final class FatalErrors {
     private FatalErrors() {}

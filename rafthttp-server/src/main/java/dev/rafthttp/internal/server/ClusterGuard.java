@@ -21,8 +21,6 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
-import dev.rafthttp.internal.stats.Listeners;
-import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.PeerUrls;
@@ -64,7 +62,6 @@ final class ClusterGuard {
     private final RaftCallback callback;
     private final PeerRegistry registry;
     private final MessageRules rules;
-    private final Listeners listeners;
 
     /** Decides which members the certificates of dialling peers may speak for. */
     private final MemberBinding binding;
@@ -80,7 +77,6 @@ final class ClusterGuard {
         this.callback = environment.callback();
         this.registry = registry;
         this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
-        this.listeners = environment.listeners();
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
@@ -385,16 +381,12 @@ final class ClusterGuard {
     }
 
     /**
-     * Responds with a refusal, without blocking. Logs it too, unless its limit is exceeded, and counts it if an {@link Error} is
-     * the cause.
+     * Responds with a refusal, without blocking. Logs it too, unless its limit is exceeded.
      *
      * @param then run when the response has been written, or cannot be
      */
     void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
-        if (Failures.isByError(refused)) {
-            listeners.exchangeFailed();
-        }
         Refusal refusal = refused.refusal();
         LogLimiter limiter = logs.get(refusal);
         long suppressed = limiter == null ? -1 : limiter.acquire();
@@ -417,8 +409,8 @@ final class ClusterGuard {
     void refuse(AsyncContext exchange, RefusedException refused) {
         try {
             refuse(exchange, refused, () -> Exchanges.complete(exchange));
-        } catch (RuntimeException | Error e) {
-            // There is no memory for the response, or Jetty has ended the request. The sender must not wait.
+        } catch (RuntimeException e) {
+            // Jetty has ended the request. The sender must not wait.
             Exchanges.abort(exchange);
             throw e;
         }

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.util.LogLimiter;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
@@ -11,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the exchange of a request that an {@link Error} interrupts, such as a lack of memory. Jetty only logs the error.
+ * Ends the exchange of a request that an {@link Error} interrupts. Jetty only logs the error.
  * If the request continues after its servlet has returned, the sender could then wait for ever. Any thread.
  */
 final class ErrorGuard extends HttpServlet {
@@ -19,13 +18,11 @@ final class ErrorGuard extends HttpServlet {
 
     private final transient HttpServlet servlet;
     private final transient LogLimiter log;
-    private final transient Listeners listeners;
 
     /** @param log shared by all servlets of a member */
-    ErrorGuard(HttpServlet servlet, LogLimiter log, Listeners listeners) {
+    ErrorGuard(HttpServlet servlet, LogLimiter log) {
         this.servlet = servlet;
         this.log = log;
-        this.listeners = listeners;
     }
 
     @Override
@@ -34,7 +31,6 @@ final class ErrorGuard extends HttpServlet {
         try {
             servlet.service(request, response);
         } catch (Error e) {
-            listeners.exchangeFailed();
             try {
                 end(request, response);
             } finally {
@@ -48,7 +44,6 @@ final class ErrorGuard extends HttpServlet {
             response.reset();
             response.setHeader("Connection", "close");
             response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
-
             return;
         }
         Exchanges.abort(Exchanges.open(request));

@@ -35,7 +35,7 @@ final class MessagePost implements ContentReader.Sink {
 
     /**
      * Enough for a heartbeat or a vote. For a larger body the buffer grows with the bytes that have arrived, whatever
-     * length was announced. If memory runs out, it runs out here, and other requests can still be handled.
+     * length was announced.
      */
     private static final int INITIAL_BYTES = 256;
 
@@ -97,26 +97,17 @@ final class MessagePost implements ContentReader.Sink {
             if (isTooFast) {
                 throw new IOException("the rest of a refused body is not read: its sender sends too much", e);
             }
-        } catch (OutOfMemoryError e) {
-            refuseEarly(outOfMemory(e));
         }
         return true;
     }
 
     private void refuseEarly(RefusedException refused) {
-        // Released first, because a response needs memory too.
         body = ByteString.newOutput(0);
         charge.close();
         CompletableFuture<Void> written = new CompletableFuture<>();
         guard.refuse(exchange, refused, () -> written.complete(null));
         rest = RefusedBody.linger(
                 exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
-    }
-
-    private static RefusedException outOfMemory(OutOfMemoryError cause) {
-        return outOfMemory(new MemoryLimitException(
-                "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + cause.getMessage(),
-                cause));
     }
 
     private static RefusedException outOfMemory(MemoryLimitException cause) {
@@ -182,16 +173,7 @@ final class MessagePost implements ContentReader.Sink {
         }
         body = ByteString.newOutput(0);
         charge.close();
-        try {
-            refuse(
-                    cause instanceof OutOfMemoryError e
-                            ? outOfMemory(e)
-                            : new RefusedException(
-                                    Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
-        } catch (OutOfMemoryError e) {
-            // There is no memory for a response either. The sender must not wait for one.
-            Exchanges.abort(exchange);
-        }
+        refuse(new RefusedException(Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
     }
 
     private void refuse(RefusedException refused) {
@@ -223,9 +205,6 @@ final class MessagePost implements ContentReader.Sink {
             unusable();
             throw new RefusedException(
                     Refusal.POST_NO_MESSAGE, body.size() + " bytes that are no message: " + e.getMessage(), e);
-        } catch (OutOfMemoryError e) {
-            body = ByteString.newOutput(0);
-            throw outOfMemory(e);
         }
     }
 

@@ -5,7 +5,6 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.snapshot.Uploads;
-import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -30,7 +29,6 @@ public final class RaftServlets {
     private final HttpServlet uploads;
     private final MemberEndpoints responses;
     private final LogLimiter errors;
-    private final Listeners listeners;
 
     /** Makes servlets that take no snapshots with data, {@link SnapshotReceiver#NONE}. */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
@@ -57,7 +55,6 @@ public final class RaftServlets {
         this.uploads = new UploadServlet(environment, guard, uploads);
         this.responses = new MemberEndpoints(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);
-        this.listeners = environment.listeners();
     }
 
     /**
@@ -89,7 +86,7 @@ public final class RaftServlets {
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {
-        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors, listeners));
+        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors));
         holder.setAsyncSupported(true);
         context.addServlet(holder, path);
     }

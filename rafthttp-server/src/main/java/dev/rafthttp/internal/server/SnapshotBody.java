@@ -56,11 +56,6 @@ final class SnapshotBody extends InputStream {
                     UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
         } catch (MemoryLimitException e) {
             throw new RefusedException(Refusal.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
-        } catch (OutOfMemoryError e) {
-            throw new RefusedException(
-                    Refusal.SNAPSHOT_OUT_OF_MEMORY,
-                    "out of memory in the heap of " + Runtime.getRuntime().maxMemory() + " bytes: " + e.getMessage(),
-                    e);
         } catch (FrameTooLargeException e) {
             throw noMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
         } catch (IOException e) {

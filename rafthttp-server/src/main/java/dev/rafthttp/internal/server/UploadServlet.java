@@ -213,7 +213,7 @@ final class UploadServlet extends HttpServlet {
                 charge.cover(length + bytes);
                 last = ByteBuffer.allocate(bytes);
                 pieces.add(last);
-            } catch (MemoryLimitException | OutOfMemoryError e) {
+            } catch (MemoryLimitException e) {
                 throw outOfMemory(e);
             }
         }

@@ -71,7 +71,6 @@ class EchoTest {
         }
 
         await().until(() -> member.connections() == 0);
-        assertThat(member.errors).hasValue(0);
     }
 
     @ParameterizedTest

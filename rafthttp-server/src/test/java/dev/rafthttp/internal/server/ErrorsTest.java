@@ -119,9 +119,8 @@ class ErrorsTest {
         assertWorks();
     }
 
-    /** The error was counted, no exchange is left, nothing of any is kept, and a message arrives. */
+    /** No exchange is left, nothing of any is kept, and a message arrives. */
     private void assertWorks() throws IOException {
-        await().untilAsserted(() -> assertThat(member.errors).hasValue(1));
         await().untilAsserted(() -> assertThat(member.connections()).isZero());
         assertThat(member.received.bytes()).isZero();
         assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)

@@ -33,7 +33,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -52,7 +51,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     final Queue<Lane> corrupted = new ConcurrentLinkedQueue<>();
     final Queue<String> snapshotOutcomes = new ConcurrentLinkedQueue<>();
     /** How many exchanges an error has ended. */
-    final AtomicInteger errors = new AtomicInteger();
 
     final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
@@ -103,11 +101,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                     snapshotOutcomes.add("failed " + bytes);
                 }
             };
-        }
-
-        @Override
-        public void exchangeFailed() {
-            errors.incrementAndGet();
         }
     }
 

@@ -86,23 +86,16 @@ public final class ApiServer implements AutoCloseable {
      * @throws CannotListenException if the files of TLS cannot be used
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
-        this(listen, token, tls, api, Limits.OF_JVM.apiConnections(), () -> {});
+        this(listen, token, tls, api, Limits.OF_JVM.apiConnections());
     }
 
     /**
      * As above.
      *
      * @param connections how many may be in use by those who may use the API. Unauthenticated clients may have half as many
-     * @param errors run for each exchange that an {@link Error} has ended
      */
-    public ApiServer(
-            URI listen,
-            Optional<TokenFile> token,
-            Optional<PeerTls> tls,
-            Handler api,
-            int connections,
-            Runnable errors) {
-        this(listen, guarded(listen, token, new ClientQuota(api)), LAST_BYTES, tls, connections, errors);
+    public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api, int connections) {
+        this(listen, guarded(listen, token, new ClientQuota(api)), LAST_BYTES, tls, connections);
         token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
     }
 
@@ -123,11 +116,10 @@ public final class ApiServer implements AutoCloseable {
 
     /** @param lastBytes how long requests may go on when it is closed */
     public ApiServer(URI listen, Handler api, Duration lastBytes) {
-        this(listen, api, lastBytes, Optional.empty(), Limits.OF_JVM.apiConnections(), () -> {});
+        this(listen, api, lastBytes, Optional.empty(), Limits.OF_JVM.apiConnections());
     }
 
-    private ApiServer(
-            URI listen, Handler api, Duration lastBytes, Optional<PeerTls> tls, int connections, Runnable errors) {
+    private ApiServer(URI listen, Handler api, Duration lastBytes, Optional<PeerTls> tls, int connections) {
         this.listen = listen;
         this.lastBytes = lastBytes;
         QueuedThreadPool threads = new QueuedThreadPool(THREADS, MIN_THREADS);
@@ -135,7 +127,7 @@ public final class ApiServer implements AutoCloseable {
         threads.setDaemon(true);
         jetty = new Server(threads);
         jetty.setErrorHandler(new JsonErrors());
-        requests = new GracefulHandler(new ErrorGuard(errors, api));
+        requests = new GracefulHandler(api);
         ConnectionLimiter limiter = new ConnectionLimiter(ClientQuota.limits(connections), System::nanoTime);
         RefusalLog.addTo(jetty, limiter);
         jetty.setHandler(limiter.before(request -> false, requests));

@@ -43,12 +43,7 @@ public final class ReaderLimit extends Handler.Wrapper {
                         path + " has " + max + " readers already: expected at most as many as --max-node-readers says");
                 return true;
             }
-            try {
-                Request.addCompletionListener(request, ended -> places.release());
-            } catch (Error e) {
-                places.release();
-                throw e;
-            }
+            Request.addCompletionListener(request, ended -> places.release());
         }
         return super.handle(request, response, callback);
     }

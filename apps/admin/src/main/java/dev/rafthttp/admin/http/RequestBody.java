@@ -71,10 +71,7 @@ public final class RequestBody implements Runnable {
             }
             // Jetty would only log it, and leave the request open.
             sink.failed(e);
-            if (e instanceof RuntimeException) {
-                // An Error is logged by the guard of all requests.
-                LOG.error("a request failed: {} {}", request.getMethod(), request.getHttpURI(), e);
-            }
+            LOG.error("a request failed: {} {}", request.getMethod(), request.getHttpURI(), e);
         }
     }
 

@@ -48,14 +48,6 @@ public final class Collectors {
                 .build();
     }
 
-    /** The requests and streams that an {@link Error} has ended. */
-    public static Collector errors(LongSupplier errors) {
-        return counter(
-                "rafthttp_errors_total",
-                "Requests and streams that an error of the JVM, such as a lack of memory, has ended",
-                errors);
-    }
-
     /** The memory of compression. */
     public static Collector nativeBytes(PeerEncoding encoding) {
         return gauge(

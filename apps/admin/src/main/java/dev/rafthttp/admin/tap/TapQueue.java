@@ -55,7 +55,7 @@ final class TapQueue implements PagedResponse.Pages {
             return false;
         }
         if (full) {
-            miss();
+            missed.increment();
             if (!full) {
                 // A page was made meanwhile, and may not count this message. The next one tells of it.
                 signal();
@@ -70,17 +70,10 @@ final class TapQueue implements PagedResponse.Pages {
             int size = DecodedSize.weight(passed.message());
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
                 full = true;
-                miss();
+                missed.increment();
                 return;
             }
-            long missedBefore = newlyMissed();
-            try {
-                waiting.add(new Waiting(passed, missedBefore));
-            } catch (OutOfMemoryError e) {
-                // The message itself goes on. Only this reader misses it, and is told so.
-                told -= missedBefore + 1;
-                return;
-            }
+            waiting.add(new Waiting(passed, newlyMissed()));
             bytes += size;
         }
         signal();
@@ -90,15 +83,6 @@ final class TapQueue implements PagedResponse.Pages {
         PagedResponse response = reader;
         if (response != null) {
             response.signal();
-        }
-    }
-
-    private void miss() {
-        try {
-            missed.increment();
-        } catch (OutOfMemoryError e) {
-            // The counter wants a place of its own for this thread. The message must go on, so the number stays too
-            // low.
         }
     }
 

@@ -53,8 +53,7 @@ class CrowdedApiTest {
                 Optional.empty(),
                 Optional.empty(),
                 new ReaderLimit(READERS, new Lasting(), "/last"),
-                CONNECTIONS,
-                () -> {});
+                CONNECTIONS);
         server.start();
     }
 

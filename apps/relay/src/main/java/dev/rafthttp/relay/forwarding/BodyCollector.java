@@ -30,8 +30,6 @@ final class BodyCollector implements Runnable {
 
         /**
          * The body exceeds the memory limit. The collected bytes have been released.
-         *
-         * @param cause an OutOfMemoryError, or {@link MemoryLimitException}
          */
         void memoryLimitExceeded(Throwable cause);
 
@@ -73,7 +71,7 @@ final class BodyCollector implements Runnable {
             boolean fits;
             try {
                 fits = take(chunk.getByteBuffer());
-            } catch (OutOfMemoryError | MemoryLimitException e) {
+            } catch (MemoryLimitException e) {
                 body = ByteString.newOutput(0);
                 sink.memoryLimitExceeded(e);
                 return;
@@ -97,14 +95,7 @@ final class BodyCollector implements Runnable {
     }
 
     private void handOver() {
-        ByteString whole;
-        try {
-            whole = body.toByteString();
-        } catch (OutOfMemoryError e) {
-            body = ByteString.newOutput(0);
-            sink.memoryLimitExceeded(e);
-            return;
-        }
+        ByteString whole = body.toByteString();
         body = ByteString.newOutput(0);
         sink.whole(whole);
     }

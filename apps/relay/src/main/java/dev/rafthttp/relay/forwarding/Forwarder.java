@@ -288,7 +288,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * Passes a response on. If it comes before the end of the request's body, the next hop gets no more of the body. The
      * rest is read and discarded, because otherwise the response could be lost; see {@link RefusedBody}.
      *
-     * <p>Jetty only logs what its listeners throw, such as an OutOfMemoryError. Both sides would then wait for ever, so
+     * <p>Jetty only logs what its listeners throw. Both sides would then wait for ever, so
      * the exchange is ended here.
      */
     private class ResponseListener extends ProxyResponseListener {

@@ -195,7 +195,7 @@ public final class PostInspector {
                         Refusal refusal;
                         try {
                             refusal = isMessage ? inspect(request, body, charge, false) : null;
-                        } catch (OutOfMemoryError | MemoryLimitException e) {
+                        } catch (MemoryLimitException e) {
                             // Decoding failed. Nothing has been counted or passed on.
                             memoryLimitExceeded(e);
                             return;
@@ -280,9 +280,6 @@ public final class PostInspector {
     }
 
     private void memoryLimitExceeded(Request request, Response response, Callback callback, Throwable cause) {
-        if (Failures.isByError(cause)) {
-            traffic.exchangeFailed();
-        }
         long suppressed = shortages.acquire();
         if (suppressed >= 0) {
             LOG.warn(

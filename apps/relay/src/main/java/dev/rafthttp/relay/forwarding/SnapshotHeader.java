@@ -94,7 +94,7 @@ final class SnapshotHeader implements Content.Source {
         }
         try {
             look(chunk.getByteBuffer().slice());
-        } catch (MemoryLimitException | OutOfMemoryError e) {
+        } catch (MemoryLimitException e) {
             refuse(Refusal.SNAPSHOT_OUT_OF_MEMORY, String.valueOf(e.getMessage()));
         }
         if (!over && chunk.isLast()) {

@@ -7,7 +7,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.admin.http.ErrorGuard;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
@@ -144,11 +143,10 @@ public final class MemberProxy implements AutoCloseable {
         Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
         Handler watched = new RefusalWatch(
                 member.id(), paths, traffic::isKnown, events, sender -> heard(sender, traffic), guarded);
-        Handler whole = new ErrorGuard(traffic::exchangeFailed, watched);
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
-                whole,
+                watched,
                 grace,
                 transport.tls().filter(files -> !config.isListenerPlain()),
                 limits.access());

@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 
 /**
@@ -29,7 +28,6 @@ public final class Traffic {
     private final Set<MemberId> known = ConcurrentHashMap.newKeySet();
     private final Map<Direction, DirectionCounts> directions = new ConcurrentHashMap<>();
     private final DirectionCounts others = new DirectionCounts();
-    private final LongAdder errors = new LongAdder();
     private final Tap tap;
     private final RaftObserver raft;
     private final Function<MemberId, TransportListener> metrics;
@@ -88,16 +86,6 @@ public final class Traffic {
         return others;
     }
 
-    /** An error of the JVM, such as a lack of memory, has ended a request or a stream. */
-    public void exchangeFailed() {
-        errors.increment();
-    }
-
-    /** How many requests and streams an error of the JVM has ended. */
-    public long errors() {
-        return errors.sum();
-    }
-
     /** The streams of the transport that proxies a member. */
     public List<TransportListener> streamsOf(MemberId proxied) {
         TransportListener counts = new TransportListener() {
@@ -106,10 +94,6 @@ public final class Traffic {
                 return new StreamCounts(of(peer, proxied), of(proxied, peer));
             }
 
-            @Override
-            public void exchangeFailed() {
-                Traffic.this.exchangeFailed();
-            }
         };
         return List.of(counts, metrics.apply(proxied), raft.linksOf(proxied));
     }

@@ -22,12 +22,9 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
             Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
 
     private final PostedMessages posted;
-    private NodeFrameDecoder decoder;
+    private final NodeFrameDecoder decoder;
     private final FramingError invalid = new FramingError();
     private long offset;
-
-    /** Whether a message is being sent. It stays true if that threw an exception. */
-    private boolean sending;
 
     public PostedFrames(PostedMessages posted) {
         this.posted = posted;
@@ -49,24 +46,13 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
             refuse(HttpStatus.PAYLOAD_TOO_LARGE_413, String.valueOf(e.getMessage()));
         } catch (CorruptFrameException | IllegalArgumentException e) {
             refuse(HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
-        } catch (OutOfMemoryError e) {
-            if (sending) {
-                throw e;
-            }
-            refuseForMemory(e);
         } catch (MemoryLimitException e) {
-            refuseForMemory(e);
+            decoder.close();
+            posted.refuseForMemory(offset, e);
         } finally {
             posted.flush();
         }
         return false;
-    }
-
-    /** Releases the collected bytes first, because a response needs memory too. */
-    private void refuseForMemory(Throwable cause) {
-        decoder.close();
-        decoder = posted.newDecoder();
-        posted.refuseForMemory(offset, cause);
     }
 
     /**
@@ -97,9 +83,7 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
     }
 
     private boolean send(Routed message, int encodedBytes) {
-        sending = true;
         posted.send(message, offset);
-        sending = false;
         offset += encodedBytes;
         return true;
     }

@@ -4,14 +4,13 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.http.ErrorGuard;
+import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.NodeFrameDecoder;
-import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import java.util.ArrayList;
@@ -76,7 +75,7 @@ public final class PostedMessages {
         @Nullable DropReason reason = outgoing.check(message);
         if (reason != null) {
             drop(reason, message);
-        } else if (isSent(message)) {
+        } else if (outgoing.send(message, unflushed)) {
             accepted++;
         } else {
             dropped++;
@@ -86,16 +85,6 @@ public final class PostedMessages {
                             + Long.toHexString(message.to())
                             + " is full, or that member cannot be"
                             + " reached; its lanes in GET /v1/status count which");
-        }
-    }
-
-    private boolean isSent(Routed message) {
-        try {
-            return outgoing.send(message, unflushed);
-        } catch (Error e) {
-            // Nobody knows what the queue has half done.
-            FatalErrors.report(e);
-            throw e;
         }
     }
 
@@ -152,11 +141,8 @@ public final class PostedMessages {
 
     /**
      * Responds that there is no memory for a message. The caller has released what was collected of it.
-     *
-     * @param cause an OutOfMemoryError or a {@link dev.rafthttp.MemoryLimitException}
      */
-    void refuseForMemory(long offset, Throwable cause) {
-        ErrorGuard.handled(request, cause);
+    void refuseForMemory(long offset, MemoryLimitException cause) {
         long suppressed = SHORTAGES.acquire();
         if (suppressed >= 0) {
             LOG.warn(

@@ -7,7 +7,6 @@ import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.BodyType;
-import dev.rafthttp.admin.http.ErrorGuard;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedBody;
@@ -200,9 +199,8 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
         } catch (CorruptFrameException | IllegalArgumentException e) {
             refuseFrame(HttpStatus.BAD_REQUEST_400, e.getMessage());
             return false;
-        } catch (OutOfMemoryError | MemoryLimitException e) {
+        } catch (MemoryLimitException e) {
             decoder.close();
-            ErrorGuard.handled(request, e);
             busy("the message exceeds the memory limit in the heap of "
                     + Runtime.getRuntime().maxMemory() + " bytes: send a smaller message, or try again later");
             long suppressed = SHORTAGES.acquire();

@@ -8,7 +8,6 @@ import dev.rafthttp.sidecar.messages.Outgoing;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** What a sidecar tells Prometheus of its node, and of connections to its peer port. */
@@ -20,7 +19,6 @@ public final class NodeMetrics {
      *
      * @param refusedConnections by reason; asked each time
      * @param refusedPeerRequests by status; asked each time
-     * @param errors how many requests and streams an {@link Error} has ended; asked each time
      */
     public static List<Collector> of(
             NodeInbox inbox,
@@ -28,8 +26,7 @@ public final class NodeMetrics {
             Outgoing outgoing,
             PeerEncoding encoding,
             Supplier<? extends Map<String, Long>> refusedConnections,
-            Supplier<? extends Map<Integer, Long>> refusedPeerRequests,
-            LongSupplier errors) {
+            Supplier<? extends Map<Integer, Long>> refusedPeerRequests) {
         return List.of(
                 Collectors.gauge(
                         "rafthttp_node_attached",
@@ -68,7 +65,6 @@ public final class NodeMetrics {
                         "reason"),
                 Collectors.refusedConnections(refusedConnections),
                 Collectors.refusedPeerRequests(refusedPeerRequests),
-                Collectors.nativeBytes(encoding),
-                Collectors.errors(errors));
+                Collectors.nativeBytes(encoding));
     }
 }

@@ -17,7 +17,6 @@ import dev.rafthttp.sidecar.messages.Outgoing;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Collects the status of all parts of a sidecar for {@code GET /v1/status}. Any thread. */
@@ -31,7 +30,6 @@ public final class NodeStatus {
     private final MemberNames names;
     private final Supplier<? extends Map<String, Long>> refusedConnections;
     private final Supplier<? extends Map<Integer, Long>> refusedPeerRequests;
-    private final LongSupplier errors;
 
     /**
      * The document.
@@ -39,7 +37,6 @@ public final class NodeStatus {
      * @param refused how many requests to the API were refused, by HTTP status
      * @param refusedConnections how many connections of peers and unauthenticated clients were closed, by reason
      * @param refusedPeerRequests how many of their requests were refused, by HTTP status
-     * @param errors how many exchanges with the node, peers and unauthenticated clients an error of the JVM has ended
      */
     record Document(
             MemberId member,
@@ -52,7 +49,6 @@ public final class NodeStatus {
             Map<Integer, Long> refused,
             Map<String, Long> refusedConnections,
             Map<Integer, Long> refusedPeerRequests,
-            long errors,
             List<PeerDocument> peers) {}
 
     /** The part of the document about the node, and about the messages to and from it. */
@@ -71,7 +67,6 @@ public final class NodeStatus {
      * @param names the names of members
      * @param refusedConnections asked each time
      * @param refusedPeerRequests asked each time
-     * @param errors asked each time
      */
     public NodeStatus(
             RaftTransport transport,
@@ -82,11 +77,9 @@ public final class NodeStatus {
             EventLog events,
             MemberNames names,
             Supplier<? extends Map<String, Long>> refusedConnections,
-            Supplier<? extends Map<Integer, Long>> refusedPeerRequests,
-            LongSupplier errors) {
+            Supplier<? extends Map<Integer, Long>> refusedPeerRequests) {
         this.refusedConnections = refusedConnections;
         this.refusedPeerRequests = refusedPeerRequests;
-        this.errors = errors;
         this.outgoing = outgoing;
         this.transport = transport;
         this.inbox = inbox;
@@ -114,7 +107,6 @@ public final class NodeStatus {
                 refused,
                 refusedConnections.get(),
                 refusedPeerRequests.get(),
-                errors.getAsLong(),
                 status.peers().stream()
                         .map(peer -> PeerDocument.of(peer, names.find(peer.id())))
                         .toList());
