@@ -1,75 +1,98 @@
 package dev.rafthttp.conformance;
 
+import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
 import dev.rafthttp.conformance.cases.BrokenRuleException;
 import dev.rafthttp.conformance.cases.Case;
-import dev.rafthttp.conformance.cases.NotOfferedException;
+import dev.rafthttp.conformance.cases.Cases;
+import dev.rafthttp.conformance.member.Dialect;
+import dev.rafthttp.conformance.member.Fixture;
 import dev.rafthttp.conformance.member.Subject;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 
-/** Runs cases with one implementation, one after the other, and starts it again when a case has ended it. */
+/** Runs cases as dynamic tests against one implementation, and restarts it when a case has crashed it. */
 final class Suite {
-    /** A result shows this many characters of what happened, because a message can be long. */
-    private static final int SHOWN_CHARACTERS = 400;
-
     private final Subject subject;
-    private final boolean isBusy;
+    private final boolean retry;
 
-    /** @param isBusy whether the machine is, so that a case that fails is tried a second time */
-    Suite(Subject subject, boolean isBusy) {
+    private Suite(Subject subject, boolean retry) {
         this.subject = subject;
-        this.isBusy = isBusy;
+        this.retry = retry;
     }
 
     /**
-     * Runs cases.
+     * Starts an implementation. Closing the stream, as JUnit does, stops it.
      *
-     * @param progress is told each result at once
+     * @param command starts the implementation; see {@link Fixture} for its placeholders
+     * @param cases a regular expression for the beginning of the IDs to run
+     * @param timeoutFactor multiplies every timeout; above 1, a failed case also gets a second attempt
+     * @param directory for the implementation's data and output
      */
-    List<Result> run(List<Case> cases, Consumer<Result> progress) throws IOException, InterruptedException {
-        List<Result> results = new ArrayList<>();
-        for (Case each : cases) {
-            Result result = run(each);
-            results.add(result);
-            progress.accept(result);
+    static Stream<DynamicTest> start(
+            List<String> command, Dialect dialect, String cases, int timeoutFactor, Path directory)
+            throws IOException, InterruptedException {
+        List<Case> selected = Cases.all().stream()
+                .filter(each -> each.id().matches("(" + cases + ").*"))
+                .toList();
+        if (selected.isEmpty()) {
+            throw new IllegalArgumentException("no case ID begins with " + cases);
         }
-        return results;
+        Suite suite = new Suite(new Subject(new Fixture(command), dialect, directory, timeoutFactor), timeoutFactor > 1);
+        return selected.stream()
+                .map(each -> dynamicTest(each.id(), () -> suite.run(each)))
+                .onClose(suite::stop);
     }
 
-    private Result run(Case tried) throws IOException, InterruptedException {
-        Optional<String> hindrance = tried.hindrance(subject);
-        if (hindrance.isPresent()) {
-            return Result.of(tried, Outcome.SKIPPED, "the implementation " + hindrance.get());
-        }
+    private void run(Case test) throws IOException, InterruptedException {
+        test.hindrance(subject).ifPresent(reason -> abort("the implementation " + reason));
         subject.forget();
-        Result result = check(tried);
-        if (result.outcome() == Outcome.FAILED && isBusy && subject.isAlive()) {
-            // If the machine has held the suite up for 1.5 s, the suite itself has broken a rule.
+        Optional<Exception> failure = attempt(test);
+        if (failure.isPresent() && retry && subject.isAlive()) {
+            // If the machine has stalled the suite for 1.5 s, the suite itself has broken a rule.
             subject.settle();
-            result = check(tried);
+            failure = attempt(test);
         }
-        Optional<String> end = subject.reviveIfDead();
-        return end.isPresent() ? Result.of(tried, Outcome.ENDED, end.get()) : result;
+        Optional<String> crash = subject.reviveIfDead();
+        if (crash.isPresent() || failure.isPresent()) {
+            String actual = crash.isPresent() ? crash.get() : describe(failure.get());
+            throw new AssertionError(
+                    "%s%nsent: %s%nexpected: %s%nrule: %s (section %s)"
+                            .formatted(
+                                    actual,
+                                    test.sent(),
+                                    test.expected(),
+                                    test.rule(),
+                                    test.section().heading()),
+                    failure.orElse(null));
+        }
     }
 
-    private Result check(Case tried) throws InterruptedException {
+    private Optional<Exception> attempt(Case test) throws InterruptedException {
         try {
-            return Result.of(tried, Outcome.PASSED, tried.script().run(subject));
-        } catch (NotOfferedException e) {
-            return Result.of(tried, Outcome.SKIPPED, "the implementation " + e.getMessage());
-        } catch (BrokenRuleException e) {
-            return Result.of(tried, Outcome.FAILED, brief(String.valueOf(e.getMessage())));
-        } catch (IOException e) {
-            // The implementation closes a connection, or does not respond, where a response is due.
-            String reason = e.getMessage();
-            return Result.of(tried, Outcome.FAILED, reason == null ? "the connection ended" : brief(reason));
+            test.script().run(subject);
+            return Optional.empty();
+        } catch (BrokenRuleException | IOException e) {
+            return Optional.of(e);
         }
     }
 
-    private static String brief(String text) {
-        return text.length() <= SHOWN_CHARACTERS ? text : text.substring(0, SHOWN_CHARACTERS) + "…";
+    /** A message can be megabytes long. */
+    private static String describe(Exception failure) {
+        return failure.getMessage() == null ? "the connection ended" : "%.400s".formatted(failure.getMessage());
+    }
+
+    private void stop() {
+        try {
+            subject.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -1,4 +1,4 @@
-/** The command {@code rafthttp-conformance}: tries an implementation of etcd's peer protocol, and prints what it does. */
+/** Tests any implementation of etcd's peer protocol, rule by rule, as JUnit dynamic tests. */
 @NullMarked
 package dev.rafthttp.conformance;
 

@@ -84,10 +84,9 @@ final class Acknowledgements {
         return subject.pushedFeed(MESSAGE);
     }
 
-    private static String idle(Subject subject) throws IOException, BrokenRuleException {
+    private static void idle(Subject subject) throws IOException, BrokenRuleException {
         try (PushedFeed feed = open(subject)) {
             expectAlive(subject, feed, 0);
-            return "they came in time";
         }
     }
 
@@ -112,7 +111,7 @@ final class Acknowledgements {
         }
     }
 
-    private static String heartbeats(Subject subject) throws IOException, BrokenRuleException {
+    private static void heartbeats(Subject subject) throws IOException, BrokenRuleException {
         try (PushedFeed feed = open(subject)) {
             long start = System.nanoTime();
             for (int i = 0; i < 20; i++) {
@@ -125,7 +124,6 @@ final class Acknowledgements {
             if (took.compareTo(subject.limit(Duration.ofSeconds(5))) >= 0) {
                 throw new BrokenRuleException("they took " + took.toMillis() + " ms");
             }
-            return "they came in time";
         }
     }
 
@@ -139,29 +137,27 @@ final class Acknowledgements {
         }
     }
 
-    private static String counts(Subject subject) throws IOException, BrokenRuleException {
+    private static void counts(Subject subject) throws IOException, BrokenRuleException {
         try (PushedFeed feed = open(subject)) {
             for (int i = 0; i < SOME; i++) {
                 feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
                 feed.write(MESSAGE.linkHeartbeat());
             }
             expectCount(subject, feed, SOME);
-            return "it came";
         }
     }
 
-    private static String refused(Subject subject) throws IOException, BrokenRuleException {
+    private static void refused(Subject subject) throws IOException, BrokenRuleException {
         try (PushedFeed feed = open(subject)) {
             feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
             feed.write(Checks.misaddressed(subject));
             feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
             expectCount(subject, feed, 2);
             expectAlive(subject, feed, 2);
-            return "it came, and none of 3";
         }
     }
 
-    private static String ended(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void ended(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = open(subject)) {
             long mark = 0;
             for (int i = 0; i < SOME; i++) {
@@ -174,11 +170,10 @@ final class Acknowledgements {
                 throw new BrokenRuleException("the last acknowledgement was of " + last);
             }
             subject.takenBefore(mark);
-            return "it did";
         }
     }
 
-    private static String backpressured(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void backpressured(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         NodeRaft raft = (NodeRaft) subject.raft();
         raft.pause();
         try (PushedFeed feed = open(subject)) {
@@ -193,7 +188,6 @@ final class Acknowledgements {
             raft.resume();
             expectCount(subject, feed, MANY);
             subject.takenBefore(last);
-            return "they came in time, and all messages arrived";
         }
     }
 }

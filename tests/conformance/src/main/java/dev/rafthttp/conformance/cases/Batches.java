@@ -27,8 +27,8 @@ final class Batches {
 
     /** What a case does with a stream that has been opened. */
     private interface Step {
-        String run(Subject subject, BatchedStream stream)
-                throws IOException, BrokenRuleException, NotOfferedException, InterruptedException;
+        void run(Subject subject, BatchedStream stream)
+                throws IOException, BrokenRuleException, InterruptedException;
     }
 
     static List<Case> all() {
@@ -178,10 +178,8 @@ final class Batches {
                 "a batch with a message and " + fault,
                 status + " `" + words + "`, and the stream goes on",
                 (subject, stream) -> {
-                    String happened =
-                            Checks.expect(stream.ask(spoilt.apply(stream.next()), message(subject)), status, words);
+                    Checks.expect(stream.ask(spoilt.apply(stream.next()), message(subject)), status, words);
                     expectFirstMessage(subject, stream);
-                    return happened;
                 });
     }
 
@@ -205,7 +203,7 @@ final class Batches {
         }
     }
 
-    private static String counts(Subject subject, BatchedStream stream)
+    private static void counts(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         byte[] wrong = Checks.misaddressed(subject);
@@ -216,10 +214,9 @@ final class Batches {
                 "1 2 3");
         expectNext(subject, mark);
         BatchedStream.expectAck(stream.ask(stream.last(), Checks.NOTHING), "1 2 3");
-        return "it came, and Raft got the message";
     }
 
-    private static String cut(Subject subject, BatchedStream stream)
+    private static void cut(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         byte[] frame = Checks.marked(subject, MESSAGE, mark);
@@ -227,11 +224,10 @@ final class Batches {
         BatchedStream.expectAck(stream.send(Arrays.copyOfRange(frame, 3, frame.length - 1)), "0 0 0");
         BatchedStream.expectAck(stream.send(Arrays.copyOfRange(frame, frame.length - 1, frame.length)), "1 0 0");
         expectNext(subject, mark);
-        return "Raft got it";
     }
 
-    private static String continued(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void continued(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream stream = BatchedStream.open(subject, StreamKind.MSGAPP);
         RaftMessage whole = MsgAppFrames.expected(subject, 7, 10, 9).entry(MsgAppFrames.entry(11));
         stream.send(Frames.msgApp(whole.bytes()));
@@ -239,10 +235,9 @@ final class Batches {
         MsgAppFrames.expectTaken(subject, whole);
         MsgAppFrames.expectTaken(
                 subject, MsgAppFrames.expected(subject, 7, 11, 11).entry(MsgAppFrames.entry(12)));
-        return "Raft got both";
     }
 
-    private static String repeated(Subject subject, BatchedStream stream)
+    private static void repeated(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         long first = subject.nextMark();
         long second = subject.nextMark();
@@ -255,10 +250,9 @@ final class Batches {
         BatchedStream.expectAck(stream.ask(stream.last(), Checks.NOTHING), "2 0 0");
         expectNext(subject, first);
         expectNext(subject, second);
-        return "Raft got each once";
     }
 
-    private static String incomplete(Subject subject, BatchedStream stream)
+    private static void incomplete(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         byte[] frame = message(subject);
         try (HttpConnection connection = subject.connection()) {
@@ -266,19 +260,17 @@ final class Batches {
             connection.write(frame);
         }
         expectFirstMessage(subject, stream);
-        return "Raft got only that one";
     }
 
-    private static String gap(Subject subject, BatchedStream stream)
+    private static void gap(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         Checks.expect(stream.ask(stream.at(1), message(subject)), 409, "offset mismatch");
         Checks.expect(
                 stream.ask(stream.at(1).with(BatchedStream.POSITION, "last"), Checks.NOTHING), 409, "offset mismatch");
         expectFirstMessage(subject, stream);
-        return "both were refused, and the stream went on";
     }
 
-    private static String largest(Subject subject, BatchedStream stream)
+    private static void largest(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         // The rest of the batch is the beginning of a frame that never ends.
@@ -289,19 +281,17 @@ final class Batches {
                         .bytes()));
         BatchedStream.expectAck(stream.send(Arrays.copyOf(frames, LIMIT)), "1 0 0");
         expectNext(subject, mark);
-        return "204, and Raft got it";
     }
 
-    private static String replaced(Subject subject, BatchedStream older)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void replaced(Subject subject, BatchedStream older)
+            throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream newer = BatchedStream.open(subject, MESSAGE);
-        String happened = Checks.expect(older.ask(older.next(), message(subject)), 409, NO_STREAM);
+        Checks.expect(older.ask(older.next(), message(subject)), 409, NO_STREAM);
         expectFirstMessage(subject, newer);
-        return happened;
     }
 
-    private static String changed(Subject subject, BatchedStream older)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void changed(Subject subject, BatchedStream older)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (Feed plain = subject.feed(MESSAGE)) {
             Checks.expectNothingBefore(subject, plain, MESSAGE);
             Checks.expect(older.ask(older.next(), message(subject)), 409, NO_STREAM);
@@ -310,32 +300,30 @@ final class Batches {
                 throw new BrokenRuleException("the plain stream stayed open");
             }
         }
-        return "each did";
     }
 
-    private static String corrupt(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException {
+    private static void corrupt(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException {
         byte[] frame = Frames.message(new byte[] {-1, -1, -1});
         Checks.expect(stream.ask(stream.next(), frame), 409, NO_STREAM);
-        return Checks.expect(stream.ask(stream.at(frame.length), message(subject)), 409, NO_STREAM);
+        Checks.expect(stream.ask(stream.at(frame.length), message(subject)), 409, NO_STREAM);
     }
 
-    private static String endsEarly(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException {
+    private static void endsEarly(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException {
         stream.send(Arrays.copyOf(message(subject), 3));
-        return Checks.expect(stream.ask(stream.last(), Checks.NOTHING), 409, NO_STREAM);
+        Checks.expect(stream.ask(stream.last(), Checks.NOTHING), 409, NO_STREAM);
     }
 
-    private static String negotiated(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void negotiated(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
         Response response = stream.ask(stream.first().with(Request.EXTENSIONS, "no-such"), Checks.NOTHING);
         Checks.requireOffered(response, "batches");
         BatchedStream.expectAck(response, "0 0 0");
         Extensions.expectInUse(response.headers(), Set.of());
         expectFirstMessage(subject, stream);
-        return "it was ignored";
     }
 
-    private static String backpressured(Subject subject, BatchedStream stream)
+    private static void backpressured(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         NodeRaft raft = (NodeRaft) subject.raft();
         byte[][] frames = new byte[1_000][];
@@ -361,6 +349,5 @@ final class Batches {
         }
         BatchedStream.expectAck(stream.send(Checks.NOTHING), sent + " 0 0");
         subject.takenBefore(last);
-        return "they came in time, and all messages arrived";
     }
 }

@@ -138,7 +138,6 @@ final class BlockStreams {
                             expectNext(subject, mark);
                         }
                         Acknowledgements.expectCount(subject, feed, 3);
-                        return "Raft got them";
                     }
                 },
                 Need.PUSH);
@@ -160,13 +159,12 @@ final class BlockStreams {
                                 wrapping.apply(blocks, Checks.marked(subject, MESSAGE, subject.nextMark())));
                     }
                     Checks.expectNewStream(subject, MESSAGE);
-                    return "the stream was closed, and the next one worked";
                 },
                 Need.PUSH);
     }
 
-    private static String batched(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void batched(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
         Response first = stream.ask(stream.first().with(Request.EXTENSIONS, "crc32c"), Checks.NOTHING);
         Checks.requireOffered(first, "batches");
@@ -181,7 +179,6 @@ final class BlockStreams {
             stream.send(Arrays.copyOfRange(block, 2, block.length));
         }
         expectNext(subject, mark);
-        return "Raft got it";
     }
 
     private static void expectNext(Subject subject, long mark)

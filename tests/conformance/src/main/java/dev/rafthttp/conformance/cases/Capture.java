@@ -3,22 +3,22 @@ package dev.rafthttp.conformance.cases;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.conformance.wire.MessageType;
-import dev.rafthttp.conformance.wire.Proto;
+import com.google.protobuf.ByteString;
+import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
-import dev.rafthttp.conformance.wire.Value;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.EntryType;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.StreamSupport;
 
 /** The body of one stream that etcd wrote, and the messages that it was given to write. */
 final class Capture {
-    private static final Map<String, Integer> NUMBERS =
-            Map.of("to", 2, "from", 3, "term", 4, "logTerm", 5, "index", 6, "commit", 8, "rejectHint", 11, "vote", 13);
 
     private final byte[] bytes;
     private final JsonObject json;
@@ -80,8 +80,8 @@ final class Capture {
     List<String> values() {
         return StreamSupport.stream(json.getAsJsonArray("messages").spliterator(), false)
                 .map(JsonElement::getAsJsonObject)
-                .filter(message -> !type(message).isLocal())
-                .map(message -> Value.of(message(message)))
+                .filter(message -> !RaftMessage.isLocal(type(message)))
+                .map(message -> RaftMessage.describe(message(message)))
                 .toList();
     }
 
@@ -89,40 +89,37 @@ final class Capture {
         return MessageType.valueOf(message.get("type").getAsString());
     }
 
-    private static byte[] message(JsonObject message) {
-        Proto fields = new Proto().varint(1, type(message).ordinal());
-        NUMBERS.forEach((name, field) -> {
-            if (message.has(name)) {
-                fields.varint(field, number(message, name));
-            }
-        });
-        for (JsonElement entry : message.getAsJsonArray("entries")) {
-            fields.bytes(7, entry(entry.getAsJsonObject()));
+    private static byte[] message(JsonObject json) {
+        Message.Builder message = Message.newBuilder()
+                .setType(type(json))
+                .setTo(number(json, "to"))
+                .setFrom(number(json, "from"))
+                .setTerm(number(json, "term"))
+                .setLogTerm(number(json, "logTerm"))
+                .setIndex(number(json, "index"))
+                .setCommit(number(json, "commit"))
+                .setReject(json.get("reject").getAsBoolean())
+                .setRejectHint(number(json, "rejectHint"))
+                .setContext(bytes(json.get("context")))
+                .setVote(number(json, "vote"));
+        for (JsonElement element : json.getAsJsonArray("entries")) {
+            JsonObject entry = element.getAsJsonObject();
+            message.addEntries(Entry.newBuilder()
+                    .setType(EntryType.valueOf(entry.get("type").getAsString()))
+                    .setTerm(number(entry, "term"))
+                    .setIndex(number(entry, "index"))
+                    .setData(bytes(entry.get("data"))));
         }
-        return fields.varint(10, message.get("reject").getAsBoolean() ? 1 : 0)
-                .bytes(12, bytes(message.get("context")))
-                .toBytes();
-    }
-
-    private static byte[] entry(JsonObject entry) {
-        return new Proto()
-                .varint(
-                        1,
-                        List.of("EntryNormal", "EntryConfChange", "EntryConfChangeV2")
-                                .indexOf(entry.get("type").getAsString()))
-                .varint(2, number(entry, "term"))
-                .varint(3, number(entry, "index"))
-                .bytes(4, bytes(entry.get("data")))
-                .toBytes();
+        return message.build().toByteArray();
     }
 
     private static long number(JsonObject object, String name) {
-        return Long.parseUnsignedLong(object.get(name).getAsString());
+        return object.has(name) ? Long.parseUnsignedLong(object.get(name).getAsString()) : 0;
     }
 
-    private static byte[] bytes(JsonElement base64) {
+    private static ByteString bytes(JsonElement base64) {
         return base64 == null || base64.isJsonNull()
-                ? Checks.NOTHING
-                : Base64.getDecoder().decode(base64.getAsString());
+                ? ByteString.EMPTY
+                : ByteString.copyFrom(Base64.getDecoder().decode(base64.getAsString()));
     }
 }

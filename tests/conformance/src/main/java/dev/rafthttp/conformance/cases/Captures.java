@@ -39,7 +39,7 @@ final class Captures {
         return all;
     }
 
-    private static String replayed(Subject subject, Capture capture)
+    private static void replayed(Subject subject, Capture capture)
             throws IOException, BrokenRuleException, InterruptedException {
         StreamKind kind = capture.kind();
         List<String> expected = capture.values();
@@ -53,7 +53,6 @@ final class Captures {
                 taken.add(subject.nextTaken());
             }
             expectEqual(expected, taken.stream().map(Taken::value).toList());
-            return "Raft got all " + expected.size();
         }
     }
 
@@ -73,7 +72,7 @@ final class Captures {
 
     private static List<String> only(List<String> values, boolean proposals) {
         return values.stream()
-                .filter(value -> value.startsWith("type=MsgProp ") == proposals)
+                .filter(value -> value.startsWith("type: MsgProp ") == proposals)
                 .toList();
     }
 }

@@ -25,22 +25,16 @@ public record Case(
         /**
          * Runs.
          *
-         * @return what happened, in a few words
          * @throws BrokenRuleException if it is not what must happen
          * @throws NotOfferedException if the case is about an optional part that the implementation lacks
          * @throws IOException if the implementation closes a connection that it must not, or does not respond
          */
-        String run(Subject subject) throws BrokenRuleException, NotOfferedException, IOException, InterruptedException;
+        void run(Subject subject) throws BrokenRuleException, IOException, InterruptedException;
     }
 
     static Case of(
             String id, Section section, String rule, String sent, String expected, Script script, Need... needs) {
         return new Case(id, section, rule, sent, expected, script, Arrays.asList(needs));
-    }
-
-    /** The part of the ID that several cases share. */
-    public String group() {
-        return id.substring(0, id.indexOf('.'));
     }
 
     /** Why the case cannot be run with an implementation; empty if it can. */

@@ -5,11 +5,11 @@ import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -36,15 +36,14 @@ final class Checks {
             if (bytes.length > 0) {
                 headers.with(Request.LENGTH, Integer.toString(bytes.length));
             }
-            return expect(subject.ask(headers, bytes), status, words);
+            expect(subject.ask(headers, bytes), status, words);
         };
     }
 
-    static String expect(Response response, int status, String words) throws BrokenRuleException {
+    static void expect(Response response, int status, String words) throws BrokenRuleException {
         if (response.status() != status || !response.text().startsWith(words)) {
             throw new BrokenRuleException(response.toString());
         }
-        return response.toString();
     }
 
     /** A message with a mark, as a frame of a stream. */
@@ -64,7 +63,7 @@ final class Checks {
     }
 
     /** Skips the case if the implementation does not know the path of an optional part. */
-    static void requireOffered(Response response, String part) throws NotOfferedException {
+    static void requireOffered(Response response, String part) {
         if (response.status() == 404 && response.text().equals("invalid path")) {
             throw new NotOfferedException(part);
         }
@@ -76,7 +75,6 @@ final class Checks {
             try (Feed feed = subject.feed(kind)) {
                 feed.write(frames.apply(subject));
                 expectNothingBefore(subject, feed, kind);
-                return "Raft did not get it, and the stream went on";
             }
         };
     }
@@ -91,11 +89,10 @@ final class Checks {
                 feed.write(marked(subject, kind, mark));
                 List<Taken> before = subject.takenBefore(mark, feed);
                 if (!subject.raft().showsMessages()) {
-                    return "the stream went on";
+                    return;
                 }
                 // A proposal may wait for others, and be passed by what is sent after it.
                 expectOnly(bytes, before.isEmpty() ? List.of(subject.nextTaken()) : before);
-                return "Raft got it";
             }
         };
     }
@@ -114,7 +111,6 @@ final class Checks {
                 expectEnd(subject, feed, frames.apply(subject));
             }
             expectNewStream(subject, kind);
-            return "the stream was closed, and the next one worked";
         };
     }
 

@@ -3,7 +3,7 @@ package dev.rafthttp.conformance.cases;
 import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.cases.Checks.Bytes;
 import dev.rafthttp.conformance.member.Feed;
-import dev.rafthttp.conformance.wire.Proto;
+import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.util.Arrays;
@@ -16,7 +16,7 @@ final class Costs {
 
     /** Many small fields, of which a decoder may make many objects. */
     static byte[] unknownFields(int bytes) {
-        byte[] one = new Proto().varint(100, 1).toBytes();
+        byte[] one = RaftMessage.unknownField(1);
         byte[] all = new byte[bytes / one.length * one.length];
         for (int at = 0; at < all.length; at += one.length) {
             System.arraycopy(one, 0, all, at, one.length);
@@ -29,25 +29,23 @@ final class Costs {
         StreamKind other = kind == StreamKind.MSGAPP ? StreamKind.MESSAGE : StreamKind.MSGAPP;
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
-                boolean isWritten = write(feed, frame.apply(subject));
+                write(feed, frame.apply(subject));
                 try (Feed healthy = subject.feed(other)) {
                     long mark = subject.nextMark();
                     healthy.write(Checks.marked(subject, other, mark));
                     subject.takenBefore(mark, healthy);
                 }
-                return isWritten ? "it arrived" : "it arrived, and this stream was closed early";
             }
         };
     }
 
-    private static boolean write(Feed feed, byte[] bytes) {
+    private static void write(Feed feed, byte[] bytes) {
         try {
             for (int at = 0; at < bytes.length; at += PIECE) {
                 feed.write(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + PIECE)));
             }
-            return true;
-        } catch (IOException refused) {
-            return false;
+        } catch (IOException closed) {
+            // The implementation may close the stream before it has read the whole frame.
         }
     }
 }

@@ -64,7 +64,7 @@ final class Echoes {
 
     /** Begins an echo, and lets as many bytes return as it may. Returns the rest of the response. */
     private static InputStream echo(Subject subject, HttpConnection connection)
-            throws IOException, BrokenRuleException, NotOfferedException {
+            throws IOException, BrokenRuleException {
         connection.send(request(subject));
         Headers headers = connection.readHeaders();
         if (headers.status() == 100) {
@@ -89,44 +89,42 @@ final class Echoes {
         return body;
     }
 
-    private static String echoed(Subject subject) throws IOException, BrokenRuleException, NotOfferedException {
+    private static void echoed(Subject subject) throws IOException, BrokenRuleException {
         try (HttpConnection connection = subject.connection()) {
             InputStream rest = echo(subject, connection);
             connection.endChunks();
             if (rest.read() >= 0) {
                 throw new BrokenRuleException("more bytes than were sent");
             }
-            return "they returned, and the response ended";
         }
     }
 
-    private static String tooLong(Subject subject) throws IOException, BrokenRuleException, NotOfferedException {
+    private static void tooLong(Subject subject) throws IOException, BrokenRuleException {
         try (HttpConnection connection = subject.connection()) {
             InputStream rest = echo(subject, connection);
             connection.writeChunk(new byte[1]);
             try {
                 throw new BrokenRuleException(rest.read() < 0 ? "the response ended properly" : "it returned");
             } catch (EOFException | SocketException cut) {
-                return "the connection was closed";
+                // The connection was closed, as it must be.
             }
         }
     }
 
-    private static String beside(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void beside(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (Feed msgApps = subject.feed(StreamKind.MSGAPP);
                 Feed messages = subject.feed(StreamKind.MESSAGE)) {
             echoed(subject);
             Checks.expectNothingBefore(subject, msgApps, StreamKind.MSGAPP);
             Checks.expectNothingBefore(subject, messages, StreamKind.MESSAGE);
-            return "both went on";
         }
     }
 
-    private static String misaddressed(Subject subject) throws IOException, BrokenRuleException, NotOfferedException {
+    private static void misaddressed(Subject subject) throws IOException, BrokenRuleException {
         Response response = subject.ask(
                 request(subject).with(Request.TO, Long.toHexString(subject.ids().other())), Checks.NOTHING);
         Checks.requireOffered(response, "the echo");
-        return Checks.expect(response, 412, "to field mismatch");
+        Checks.expect(response, 412, "to field mismatch");
     }
 }

@@ -93,7 +93,7 @@ final class Extensions {
         }
     }
 
-    private static String base(Subject subject, Request request)
+    private static void base(Subject subject, Request request)
             throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = subject.pushedFeed(MESSAGE, request)) {
             expectInUse(feed.response(), Set.of());
@@ -105,13 +105,12 @@ final class Extensions {
             if (next != 1) {
                 throw new BrokenRuleException("an acknowledgement of 1, and then of " + next);
             }
-            return "the base was used";
         }
     }
 
     /** Opens a stream with all these extensions, or skips the case. */
     static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens)
-            throws IOException, NotOfferedException {
+            throws IOException {
         String offered = tokens.stream().sorted().collect(Collectors.joining(", "));
         PushedFeed feed = subject.pushedFeed(kind, subject.push(kind).with(Request.EXTENSIONS, offered));
         if (!inUse(feed.response()).containsAll(tokens)) {
@@ -121,19 +120,18 @@ final class Extensions {
         return feed;
     }
 
-    private static String quiet(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void quiet(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = open(subject, StreamKind.MSGAPP, Set.of("quiet"))) {
             Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
             feed.write(StreamKind.MSGAPP.linkHeartbeat());
             Acknowledgements.expectCount(subject, feed, 1);
             feed.acknowledged(subject.limit(Duration.ofSeconds(3)));
             Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
-            return "one came, and the stream went on";
         }
     }
 
-    private static PushedFeed openFull(Subject subject, String offered) throws IOException, NotOfferedException {
+    private static PushedFeed openFull(Subject subject, String offered) throws IOException {
         PushedFeed feed = subject.pushedFeed(MESSAGE, offer(subject, offered));
         if (inUse(feed.response()).isEmpty()) {
             feed.close();
@@ -142,18 +140,18 @@ final class Extensions {
         return feed;
     }
 
-    private static String listed(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void listed(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         openFull(subject, FULL_ACKS).close();
         try {
-            return full(subject, "no-such\r\n" + Request.EXTENSIONS + ": other,Full-Acks , third");
+            full(subject, "no-such\r\n" + Request.EXTENSIONS + ": other,Full-Acks , third");
         } catch (NotOfferedException onlyAlone) {
             throw new BrokenRuleException("`full-acks` is used only if it is offered alone");
         }
     }
 
-    private static String full(Subject subject, String offered)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void full(Subject subject, String offered)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = openFull(subject, offered)) {
             expectInUse(feed.response(), Set.of(FULL_ACKS));
             byte[] heartbeat = MESSAGE.linkHeartbeat();
@@ -168,12 +166,11 @@ final class Extensions {
                     heartbeat));
             expectAck(subject, feed, 2, 1, 3);
             subject.takenBefore(mark);
-            return "both came";
         }
     }
 
-    private static String acknowledged(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void acknowledged(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = openFull(subject, FULL_ACKS)) {
             for (int i = 1; i <= 20; i++) {
                 long mark = subject.nextMark();
@@ -181,7 +178,6 @@ final class Extensions {
                 expectAck(subject, feed, i, 0, i);
                 subject.takenBefore(mark);
             }
-            return "each had";
         }
     }
 

@@ -3,10 +3,10 @@ package dev.rafthttp.conformance.cases;
 import dev.rafthttp.conformance.member.PushedFeed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -75,20 +75,18 @@ final class Groups {
                         Checks.expectEnd(subject, feed, hex(bytes));
                     }
                     Checks.expectNewStream(subject, MESSAGE);
-                    return "the stream was closed, and the next one worked";
                 },
                 Need.PUSH);
     }
 
-    private static String alone(Subject subject) throws IOException, BrokenRuleException {
+    private static void alone(Subject subject) throws IOException, BrokenRuleException {
         try (PushedFeed feed = subject.pushedFeed(MESSAGE, subject.push(MESSAGE).with(Request.EXTENSIONS, "groups"))) {
             Extensions.expectInUse(feed.response(), Set.of());
-            return "none was named";
         }
     }
 
-    private static String repeated(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void repeated(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = Extensions.open(subject, MESSAGE, TOKENS)) {
             expectAcknowledged(subject, feed, 0, 0);
             byte[] heartbeat =
@@ -99,12 +97,11 @@ final class Groups {
             for (int i = 0; i < 4; i++) {
                 Checks.expectOnly(heartbeat, List.of(subject.nextTaken()));
             }
-            return "both happened";
         }
     }
 
-    private static String appended(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void appended(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = Extensions.open(subject, StreamKind.MSGAPP, TOKENS)) {
             expectAcknowledged(subject, feed, 0, 0);
             byte[] entry = RaftMessage.entryOf(3, 11, new byte[] {1});
@@ -116,7 +113,6 @@ final class Groups {
             }
             feed.write(Frames.join(hex("1100"), Frames.appEntries(List.of(entry), 10)));
             Checks.expectOnly(app(FROM, 3).entry(entry).commit(10).bytes(), List.of(subject.nextTaken()));
-            return "Raft got it";
         }
     }
 

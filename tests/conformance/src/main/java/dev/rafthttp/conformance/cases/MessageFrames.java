@@ -3,9 +3,9 @@ package dev.rafthttp.conformance.cases;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -153,7 +153,7 @@ final class MessageFrames {
 
     private static Case ofType(MessageType type) {
         String id = "message.type-" + type.name().substring("Msg".length()).toLowerCase(Locale.ROOT);
-        return type.isLocal()
+        return RaftMessage.isLocal(type)
                 ? Case.of(
                         id,
                         Section.MESSAGES,
@@ -182,7 +182,7 @@ final class MessageFrames {
                 : message;
     }
 
-    private static String cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         byte[] frame = Checks.marked(subject, MESSAGE, subject.nextMark());
         int[] lengths = {1, 7, 8, 9, frame.length / 2, frame.length - 1};
         for (int length : lengths) {
@@ -191,6 +191,5 @@ final class MessageFrames {
             }
         }
         Checks.expectNewStream(subject, MESSAGE);
-        return String.format(Locale.ROOT, "Raft got nothing of %d", lengths.length);
     }
 }

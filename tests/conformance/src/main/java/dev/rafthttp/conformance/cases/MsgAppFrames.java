@@ -4,14 +4,12 @@ import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.MessageType;
-import dev.rafthttp.conformance.wire.Proto;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 
 /** Frames of the msgapp stream, good and bad. */
 final class MsgAppFrames {
@@ -76,7 +74,7 @@ final class MsgAppFrames {
                         Checks.delivers(
                                 MSGAPP,
                                 subject -> subject.app(subject.nextMark())
-                                        .raw(new Proto().varint(100, 7).toBytes()))),
+                                        .raw(RaftMessage.unknownField(7)))),
                 Case.of(
                         "msgapp.gap",
                         Section.MESSAGES,
@@ -228,7 +226,7 @@ final class MsgAppFrames {
                 .commit(commit);
     }
 
-    private static String continued(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void continued(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         RaftMessage whole = expected(subject, 7, 10, 9).entry(entry(11)).entry(entry(12));
         RaftMessage rebuilt = expected(subject, 7, 12, 11).entry(entry(13)).entry(entry(14));
         try (Feed feed = subject.feed(MSGAPP)) {
@@ -236,15 +234,13 @@ final class MsgAppFrames {
             feed.write(Frames.appEntries(List.of(entry(13), entry(14)), 11));
             expectTaken(subject, whole);
             expectTaken(subject, rebuilt);
-            return "Raft got both";
         }
     }
 
-    private static String first(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void first(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (Feed feed = subject.feed(MSGAPP)) {
             feed.write(Frames.appEntries(List.of(entry(1)), 5));
             expectTaken(subject, expected(subject, 0, 0, 5).entry(entry(1)));
-            return "Raft got it";
         }
     }
 
@@ -267,7 +263,7 @@ final class MsgAppFrames {
                 .entry(RaftMessage.entryOf(2, 5, DATA));
     }
 
-    private static String cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         byte[] whole =
                 Frames.msgApp(expected(subject, 7, 10, 9).entry(entry(11)).bytes());
         byte[] entries = Frames.appEntries(List.of(entry(1), entry(2)), 5);
@@ -282,7 +278,6 @@ final class MsgAppFrames {
             cut(subject, entries, length);
         }
         Checks.expectNewStream(subject, MSGAPP);
-        return String.format(Locale.ROOT, "Raft got nothing of %d", ofWhole.length + ofEntries.length);
     }
 
     private static void cut(Subject subject, byte[] frame, int length) throws IOException, InterruptedException {

@@ -81,7 +81,7 @@ final class OwnResponses {
             Checks.expect(response, 200, "");
             try {
                 if (check.isRight(JsonParser.parseString(response.text()), subject)) {
-                    return "200 with all of it";
+                    return;
                 }
             } catch (JsonParseException | IllegalStateException | DateTimeException other) {
                 throw new IOException(

@@ -5,10 +5,10 @@ import dev.rafthttp.conformance.cases.Checks.Bytes;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Hash;
 import dev.rafthttp.conformance.wire.HttpConnection;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.List;
 
@@ -160,18 +160,17 @@ final class Posts {
                 .bytes();
     }
 
-    private static String taken(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void taken(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();
         Response response =
                 subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
         Checks.expect(response, 204, "");
         subject.takenBefore(mark);
-        return "204, and Raft got it";
     }
 
-    private static String digest(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void digest(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         byte[] other = subject.heartbeat(subject.nextMark()).bytes();
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();
@@ -185,10 +184,9 @@ final class Posts {
         if (!subject.takenBefore(mark).isEmpty()) {
             throw new BrokenRuleException("Raft got both");
         }
-        return "Raft got only the second";
     }
 
-    private static String takenChunked(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void takenChunked(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject).with(Request.ENCODING, "chunked"));
@@ -197,26 +195,23 @@ final class Posts {
             Checks.expect(connection.readResponse(), 204, "");
         }
         subject.takenBefore(mark);
-        return "204, and Raft got it";
     }
 
-    private static String cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         byte[] message = subject.heartbeat(subject.nextMark()).bytes();
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject).with(Request.LENGTH, Integer.toString(message.length + 1)));
             connection.write(message);
         }
         Checks.expectNewStream(subject, dev.rafthttp.conformance.wire.StreamKind.MESSAGE);
-        return "Raft did not get it";
     }
 
-    private static String linkHeartbeat(Subject subject) throws IOException, BrokenRuleException {
+    private static void linkHeartbeat(Subject subject) throws IOException, BrokenRuleException {
         byte[] message = RaftMessage.of(MessageType.MsgHeartbeat, 0, 0).bytes();
         Response response =
                 subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
         if (response.status() < 400 || response.status() > 499) {
             throw new BrokenRuleException(response.toString());
         }
-        return response.toString();
     }
 }

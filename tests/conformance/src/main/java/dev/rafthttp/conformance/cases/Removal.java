@@ -4,10 +4,10 @@ import dev.rafthttp.conformance.cases.Case.Script;
 import dev.rafthttp.conformance.cases.Checks.Bytes;
 import dev.rafthttp.conformance.member.Dialect;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.List;
 import java.util.function.Function;
 
@@ -42,7 +42,7 @@ final class Removal {
         return subject -> {
             // Again, if the case before has ended the process.
             subject.raft().removeOther(subject.nextTerm());
-            return asked.run(subject);
+            asked.run(subject);
         };
     }
 

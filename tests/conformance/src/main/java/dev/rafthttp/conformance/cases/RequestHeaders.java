@@ -200,7 +200,7 @@ final class RequestHeaders {
             if (response.headers().field("allow").isEmpty()) {
                 throw new BrokenRuleException(response + " without `Allow`");
             }
-            return Checks.expect(response, 405, "");
+            Checks.expect(response, 405, "");
         };
         return new Case(
                 id,

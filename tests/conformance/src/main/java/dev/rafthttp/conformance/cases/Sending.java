@@ -7,10 +7,9 @@ import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
-import dev.rafthttp.conformance.wire.Value;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +61,7 @@ final class Sending {
                         Need.NODE));
     }
 
-    private static String headers(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void headers(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         Headers headers = subject.requestForStream(StreamKind.MESSAGE);
         boolean isComplete = headers.field("x-server-from")
                         .equals(Long.toHexString(subject.ids().member()))
@@ -76,10 +75,9 @@ final class Sending {
         if (!isComplete) {
             throw new BrokenRuleException(headers.toString());
         }
-        return "all of them";
     }
 
-    private static String malformedResponse(Subject subject)
+    private static void malformedResponse(Subject subject)
             throws IOException, BrokenRuleException, InterruptedException {
         subject.peer().announceNext("x");
         try (Feed current = subject.feed(StreamKind.MESSAGE)) {
@@ -94,7 +92,6 @@ final class Sending {
             Thread.onSpinWait();
         }
         Checks.expectNewStream(subject, StreamKind.MESSAGE);
-        return "it asked again";
     }
 
     private static RaftMessage app(Subject subject, long term, long index) {
@@ -108,7 +105,7 @@ final class Sending {
                 .commit(3);
     }
 
-    private static String exact(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void exact(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         byte[] data = {1, 2, 3};
         List<byte[]> messages = List.of(
                 app(subject, 7, 10).entry(RaftMessage.entryOf(7, 11, data)).bytes(),
@@ -134,15 +131,14 @@ final class Sending {
                 }
             }
         }
-        return "the peer read exactly these";
     }
 
-    private static String inBlocks(Subject subject)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void inBlocks(Subject subject)
+            throws IOException, BrokenRuleException, InterruptedException {
         if (!subject.peer().switchToBlocks(subject.limit(PATIENCE))) {
             throw new NotOfferedException("blocks");
         }
-        return exact(subject);
+        exact(subject);
     }
 
     private static void send(Subject subject, List<byte[]> messages) throws IOException {
@@ -169,8 +165,8 @@ final class Sending {
     }
 
     private static void expectEqual(byte[] sent, byte[] read) throws BrokenRuleException {
-        if (!Value.of(sent).equals(Value.of(read))) {
-            throw new BrokenRuleException("sent " + Value.of(sent) + ", and the peer read " + Value.of(read));
+        if (!RaftMessage.describe(sent).equals(RaftMessage.describe(read))) {
+            throw new BrokenRuleException("sent " + RaftMessage.describe(sent) + ", and the peer read " + RaftMessage.describe(read));
         }
     }
 }

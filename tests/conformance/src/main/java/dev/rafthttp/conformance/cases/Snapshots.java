@@ -3,11 +3,11 @@ package dev.rafthttp.conformance.cases;
 import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.HttpConnection;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -131,23 +131,21 @@ final class Snapshots {
         }
     }
 
-    private static String taken(Subject subject, byte[] data)
+    private static void taken(Subject subject, byte[] data)
             throws IOException, BrokenRuleException, InterruptedException {
         byte[] message = snap(subject);
         Checks.expect(post(subject, Frames.message(message), data), 204, "");
         if (!subject.raft().showsMessages()) {
-            return "204";
+            return;
         }
         Checks.expectOnly(message, List.of(subject.nextTaken()));
-        return "204, and Raft got it";
     }
 
-    private static String cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject));
             connection.writeChunk(Frames.join(Frames.message(snap(subject)), Arrays.copyOf(SNAPSHOT_DATA, 1_000)));
         }
         Checks.expectNewStream(subject, StreamKind.MESSAGE);
-        return "Raft did not get it";
     }
 }

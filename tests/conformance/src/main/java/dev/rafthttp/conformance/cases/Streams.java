@@ -84,7 +84,7 @@ final class Streams {
                         Streams::bytewise));
     }
 
-    private static String accepted(Subject subject) throws IOException, BrokenRuleException {
+    private static void accepted(Subject subject) throws IOException, BrokenRuleException {
         try (HttpConnection connection = subject.connection()) {
             connection.within(subject.limit(AT_ONCE));
             connection.send(subject.pullAsOther(StreamKind.MSGAPP));
@@ -95,7 +95,6 @@ final class Streams {
                     || !headers.field("x-etcd-cluster-id").equals(cluster)) {
                 throw new BrokenRuleException(headers.toString());
             }
-            return "200 with both";
         }
     }
 
@@ -118,14 +117,13 @@ final class Streams {
                         throw new BrokenRuleException("other messages, and no link heartbeat");
                     }
                 }
-                return "it came in time";
             } catch (SocketTimeoutException silence) {
                 throw new BrokenRuleException("no byte within " + DEAD.toSeconds() + " s");
             }
         };
     }
 
-    private static String replaced(Subject subject) throws IOException, BrokenRuleException {
+    private static void replaced(Subject subject) throws IOException, BrokenRuleException {
         try (HttpConnection older = subject.connection();
                 HttpConnection newer = subject.connection()) {
             older.send(subject.pullAsOther(StreamKind.MSGAPP));
@@ -139,7 +137,6 @@ final class Streams {
             }
             older.within(subject.limit(AT_ONCE));
             expectEnd(body, subject.limit(DEAD));
-            return "the first stream was closed";
         }
     }
 
@@ -159,27 +156,25 @@ final class Streams {
         }
     }
 
-    private static String replacedPush(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void replacedPush(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (Feed older = subject.feed(StreamKind.MESSAGE);
                 Feed newer = subject.feed(StreamKind.MESSAGE)) {
             if (!older.endsWithin(subject.limit(AT_ONCE))) {
                 throw new BrokenRuleException("the first stream stayed open for " + AT_ONCE.toSeconds() + " s");
             }
             Checks.expectNothingBefore(subject, newer, StreamKind.MESSAGE);
-            return "the first stream was closed, and the second one worked";
         }
     }
 
-    private static String silent(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void silent(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (Feed feed = subject.feed(StreamKind.MSGAPP)) {
             if (!feed.endsWithin(subject.limit(DEAD.plusSeconds(3)))) {
                 throw new BrokenRuleException("it stayed open for 8 s");
             }
-            return "it was closed";
         }
     }
 
-    private static String bytewise(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void bytewise(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (Feed feed = subject.feed(StreamKind.MESSAGE)) {
             long mark = subject.nextMark();
             byte[] frame = Checks.marked(subject, StreamKind.MESSAGE, mark);
@@ -187,7 +182,6 @@ final class Streams {
                 feed.write(Arrays.copyOfRange(frame, i, i + 1));
             }
             subject.takenBefore(mark, feed);
-            return "Raft got it";
         }
     }
 }

@@ -5,10 +5,10 @@ import dev.rafthttp.conformance.member.Subject;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Hash;
 import dev.rafthttp.conformance.wire.Headers;
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.Response;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -66,11 +66,11 @@ final class Upload implements AutoCloseable {
     }
 
     /** Offers the content with its length, and expects that the receiver has so many bytes of it. */
-    Response begin(int stored) throws IOException, BrokenRuleException, NotOfferedException {
+    Response begin(int stored) throws IOException, BrokenRuleException {
         return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
     }
 
-    Response begin(Request offer, int stored) throws IOException, BrokenRuleException, NotOfferedException {
+    Response begin(Request offer, int stored) throws IOException, BrokenRuleException {
         Response response = offered(offer);
         Checks.expect(response, 201, "");
         String url = response.headers().field("location");
@@ -87,7 +87,7 @@ final class Upload implements AutoCloseable {
     }
 
     /** The response to an offer. Skips the case if the implementation takes no uploads. */
-    Response offered(Request offer) throws IOException, BrokenRuleException, NotOfferedException {
+    Response offered(Request offer) throws IOException, BrokenRuleException {
         Response response = untilDone(offer);
         if (List.of(404, 405, 501).contains(response.status())
                 && !response.text().matches("(?s)(error sender|invalid from).*")) {
@@ -106,7 +106,7 @@ final class Upload implements AutoCloseable {
     }
 
     /** Begins, and returns the largest size of a part. Skips the case if the implementation takes no compressed parts. */
-    int beginWithZstd() throws IOException, BrokenRuleException, NotOfferedException {
+    int beginWithZstd() throws IOException, BrokenRuleException {
         Headers accepted = begin(offer(), 0).headers();
         if (!accepted.field("accept-encoding").toLowerCase(Locale.ROOT).contains("zstd")) {
             throw new NotOfferedException("compressed parts");
@@ -139,14 +139,13 @@ final class Upload implements AutoCloseable {
     }
 
     /** Sends the rest, completes the upload, and expects that Raft gets the message. */
-    String finishFrom(int from) throws IOException, BrokenRuleException, InterruptedException {
+    void finishFrom(int from) throws IOException, BrokenRuleException, InterruptedException {
         sendFrom(from);
         Checks.expect(untilDone(completion()), 204, "");
         if (!subject.raft().showsMessages()) {
-            return "204";
+            return;
         }
         Checks.expectOnly(message, List.of(subject.nextTaken()));
-        return "204, and Raft got it";
     }
 
     Response cancel() throws IOException, BrokenRuleException {

@@ -19,7 +19,7 @@ final class Uploads {
     private Uploads() {}
 
     private interface Script {
-        String run(Upload upload) throws IOException, BrokenRuleException, NotOfferedException, InterruptedException;
+        void run(Upload upload) throws IOException, BrokenRuleException, InterruptedException;
     }
 
     static List<Case> all() {
@@ -35,11 +35,11 @@ final class Uploads {
                         TAKEN,
                         upload -> {
                             upload.begin(0);
-                            return upload.finishFrom(0);
+                            upload.finishFrom(0);
                         }),
                 of("unknown-length", "`Upload-Length` is optional.", "the same without a length", TAKEN, upload -> {
                     upload.begin(upload.offer(), 0);
-                    return upload.finishFrom(0);
+                    upload.finishFrom(0);
                 }),
                 of(
                         "invalid-offer",
@@ -79,7 +79,7 @@ final class Uploads {
                         "404 `no such upload`",
                         upload -> {
                             upload.begin(0);
-                            return Checks.expect(
+                            Checks.expect(
                                     upload.subject.ask(
                                             upload.part(0).with(Request.FROM, other(upload)), upload.body(0)),
                                     404,
@@ -99,7 +99,7 @@ final class Uploads {
                         upload -> {
                             beginWithPart(upload);
                             Checks.expect(upload.send(0), 409, "offset mismatch");
-                            return upload.finishFrom(PART);
+                            upload.finishFrom(PART);
                         }),
                 of(
                         "damaged-part",
@@ -126,7 +126,7 @@ final class Uploads {
                         "409 `offset mismatch`",
                         upload -> {
                             beginWithPart(upload);
-                            return refusedAtEnd(upload, upload.completion(), 409, "offset mismatch");
+                            refusedAtEnd(upload, upload.completion(), 409, "offset mismatch");
                         }),
                 of(
                         "wrong-digest",
@@ -163,7 +163,6 @@ final class Uploads {
                             beginWithPart(upload);
                             Checks.expect(upload.cancel(), 204, "");
                             upload.begin(0);
-                            return "204, and offset 0";
                         }),
                 of(
                         "zstd",
@@ -175,7 +174,7 @@ final class Uploads {
                             Checks.expect(upload.sendCompressed(0, upload.body(0)), 204, "");
                             upload.begin(Upload.PART);
                             Checks.expect(upload.sendCompressed(Upload.PART, upload.body(Upload.PART)), 204, "");
-                            return upload.finishFrom(2 * Upload.PART);
+                            upload.finishFrom(2 * Upload.PART);
                         }),
                 of(
                         "zstd-bomb",
@@ -197,7 +196,7 @@ final class Uploads {
                 expected,
                 subject -> {
                     try (Upload upload = new Upload(subject)) {
-                        return script.run(upload);
+                        script.run(upload);
                     }
                 },
                 Need.PUSH);
@@ -207,23 +206,23 @@ final class Uploads {
         return Long.toHexString(upload.subject.ids().other());
     }
 
-    private static void beginWithPart(Upload upload) throws IOException, BrokenRuleException, NotOfferedException {
+    private static void beginWithPart(Upload upload) throws IOException, BrokenRuleException {
         upload.begin(0);
         Checks.expect(upload.send(0), 204, "");
     }
 
-    private static String resumed(Upload upload)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void resumed(Upload upload)
+            throws IOException, BrokenRuleException, InterruptedException {
         beginWithPart(upload);
         Request late = upload.part(PART);
         upload.useMessage(upload.subject.ids().member(), upload.term);
         upload.begin(PART);
         Checks.expect(upload.subject.ask(late, upload.body(PART)), 404, "no such upload");
-        return upload.finishFrom(PART);
+        upload.finishFrom(PART);
     }
 
-    private static String overtaken(Upload upload)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void overtaken(Upload upload)
+            throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         try (HttpConnection second = upload.subject.connection()) {
             second.send(upload.part(PART));
@@ -231,29 +230,28 @@ final class Uploads {
             Checks.expect(upload.send(0), 204, "");
             Checks.expect(second.readResponse(), 204, "");
         }
-        return upload.finishFrom(2 * PART);
+        upload.finishFrom(2 * PART);
     }
 
-    private static String damaged(Upload upload)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void damaged(Upload upload)
+            throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         byte[] body = upload.body(0);
         body[PART / 2] ^= 1;
         Checks.expect(upload.subject.ask(upload.part(0), body), 400, "checksum mismatch");
-        return upload.finishFrom(0);
+        upload.finishFrom(0);
     }
 
-    private static String cut(Upload upload) throws IOException, BrokenRuleException, NotOfferedException {
+    private static void cut(Upload upload) throws IOException, BrokenRuleException {
         beginWithPart(upload);
         try (HttpConnection connection = upload.subject.connection()) {
             connection.send(upload.part(PART));
             connection.write(upload.bytes(PART, PART + PART / 2));
         }
         upload.begin(PART);
-        return "the offset was that of the part";
     }
 
-    private static String tooLong(Upload upload) throws IOException, BrokenRuleException, NotOfferedException {
+    private static void tooLong(Upload upload) throws IOException, BrokenRuleException {
         String header = upload.begin(upload.offer(), 0).headers().field("upload-limit");
         Matcher found = LIMIT.matcher(header);
         long limit = found.find() ? Long.parseLong(found.group(1)) : 0;
@@ -261,41 +259,38 @@ final class Uploads {
             throw new BrokenRuleException("`Upload-Limit: " + header + "`");
         }
         Request part = upload.part(0).with(Request.LENGTH, Long.toString(limit + 1));
-        return Checks.expect(upload.subject.ask(part, Checks.NOTHING), 413, "");
+        Checks.expect(upload.subject.ask(part, Checks.NOTHING), 413, "");
     }
 
-    private static String refusedAtEnd(Upload upload, Request completion, int status, String words)
+    private static void refusedAtEnd(Upload upload, Request completion, int status, String words)
             throws IOException, BrokenRuleException, InterruptedException {
         Response response = upload.untilDone(completion);
-        String happened = Checks.expect(response, status, words);
+        Checks.expect(response, status, words);
         Checks.expectNewStream(upload.subject, StreamKind.MESSAGE);
-        return happened;
     }
 
-    private static String wrongDigest(Upload upload)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void wrongDigest(Upload upload)
+            throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         upload.sendFrom(0);
         Request completion = upload.completion().with("Repr-Digest", Upload.sha256(Checks.NOTHING));
-        String happened = refusedAtEnd(upload, completion, 400, "digest mismatch");
+        refusedAtEnd(upload, completion, 400, "digest mismatch");
         upload.begin(0);
-        return happened + ", and offset 0";
     }
 
-    private static String repeated(Upload upload)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void repeated(Upload upload)
+            throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         upload.finishFrom(0);
         Checks.expect(upload.untilDone(upload.completion()), 204, "");
         Checks.expectNewStream(upload.subject, StreamKind.MESSAGE);
-        return "204 twice";
     }
 
-    private static String wrongMessage(Upload upload, long to, long snapshotTerm, int status, String words)
-            throws IOException, BrokenRuleException, NotOfferedException, InterruptedException {
+    private static void wrongMessage(Upload upload, long to, long snapshotTerm, int status, String words)
+            throws IOException, BrokenRuleException, InterruptedException {
         upload.useMessage(to, snapshotTerm);
         upload.begin(0);
         upload.sendFrom(0);
-        return refusedAtEnd(upload, upload.completion(), status, words);
+        refusedAtEnd(upload, upload.completion(), status, words);
     }
 }

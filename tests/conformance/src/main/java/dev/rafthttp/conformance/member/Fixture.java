@@ -77,7 +77,7 @@ public final class Fixture {
     private String value(String placeholder, Path folder) {
         String value = placeholder.equals("dir") ? folder.toString() : values.get(placeholder);
         if (value == null) {
-            throw new IllegalArgumentException("{" + placeholder + "} is no placeholder: see --help");
+            throw new IllegalArgumentException("{" + placeholder + "} is not a placeholder: see docs/reference/conformance.md");
         }
         return value;
     }

@@ -1,12 +1,15 @@
 package dev.rafthttp.conformance.member;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Frames;
-import dev.rafthttp.conformance.wire.MessageType;
-import dev.rafthttp.conformance.wire.Proto;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.EntryType;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -57,17 +60,20 @@ final class RespondingRaft implements Raft {
         if (isOtherRemoved) {
             return;
         }
-        byte[] change = new Proto()
-                .varint(1, FIRST_INDEX)
-                .varint(2, REMOVE)
-                .varint(3, ids.other())
-                .toBytes();
-        byte[] entry = new Proto()
-                .varint(1, 1)
-                .varint(2, term)
-                .varint(3, FIRST_INDEX + 1)
-                .bytes(4, change)
-                .toBytes();
+        // raftpb.ConfChange, which raft.proto leaves out: ID, type and node ID.
+        ByteString change = UnknownFieldSet.newBuilder()
+                .addField(1, varint(FIRST_INDEX))
+                .addField(2, varint(REMOVE))
+                .addField(3, varint(ids.other()))
+                .build()
+                .toByteString();
+        byte[] entry = Entry.newBuilder()
+                .setType(EntryType.EntryConfChange)
+                .setTerm(term)
+                .setIndex(FIRST_INDEX + 1)
+                .setData(change)
+                .build()
+                .toByteArray();
         byte[] message = RaftMessage.of(MessageType.MsgApp, ids.peer(), ids.member())
                 .term(term)
                 .logTerm(FIRST_TERM)
@@ -81,6 +87,10 @@ final class RespondingRaft implements Raft {
             // The member applies the entry after it has responded.
             feed.endsWithin(Duration.ofMillis(500));
         }
+    }
+
+    private static UnknownFieldSet.Field varint(long value) {
+        return UnknownFieldSet.Field.newBuilder().addVarint(value).build();
     }
 
     @Override

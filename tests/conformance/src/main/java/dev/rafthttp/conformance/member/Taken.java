@@ -1,9 +1,8 @@
 package dev.rafthttp.conformance.member;
 
-import dev.rafthttp.conformance.wire.MessageType;
 import dev.rafthttp.conformance.wire.RaftMessage;
-import dev.rafthttp.conformance.wire.Value;
-import java.nio.ByteBuffer;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.Optional;
 
 /**
@@ -18,35 +17,25 @@ public record Taken(long mark, String value) {
 
     /** From a whole message. */
     public static Taken message(byte[] message) {
-        long type = RaftMessage.typeOf(message);
-        long mark = type == MessageType.MsgHeartbeat.ordinal()
-                ? ofContext(message)
-                : type == MessageType.MsgApp.ordinal() ? ofIndex(message) : 0;
-        return new Taken(mark, message.length == 0 ? "a link heartbeat" : Value.of(message));
+        long mark = markOf(message, MessageType.MsgHeartbeat, MessageType.MsgApp);
+        return new Taken(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
     }
 
     /** From Raft's response to a message with a mark, which repeats the mark; empty if this is another message. */
     static Optional<Taken> ofResponse(byte[] message) {
-        long type = RaftMessage.typeOf(message);
-        long mark = type == MessageType.MsgHeartbeatResp.ordinal()
-                ? ofContext(message)
-                : type == MessageType.MsgAppResp.ordinal() ? ofIndex(message) : 0;
+        long mark = markOf(message, MessageType.MsgHeartbeatResp, MessageType.MsgAppResp);
         return mark == 0 ? Optional.empty() : Optional.of(new Taken(mark, ""));
     }
 
-    private static long ofContext(byte[] message) {
-        byte[] context = RaftMessage.contextOf(message);
-        return context.length == Long.BYTES
-                ? atLeastFirst(ByteBuffer.wrap(context).getLong())
-                : 0;
-    }
-
-    private static long ofIndex(byte[] message) {
-        return atLeastFirst(RaftMessage.indexOf(message));
-    }
-
-    private static long atLeastFirst(long number) {
-        return number >= FIRST_MARK && number < 2 * FIRST_MARK ? number : 0;
+    private static long markOf(byte[] encoded, MessageType inContext, MessageType inIndex) {
+        Message message = RaftMessage.parse(encoded);
+        long mark = 0;
+        if (message.getType() == inContext && message.getContext().size() == Long.BYTES) {
+            mark = message.getContext().asReadOnlyByteBuffer().getLong();
+        } else if (message.getType() == inIndex) {
+            mark = message.getIndex();
+        }
+        return mark >= FIRST_MARK && mark < 2 * FIRST_MARK ? mark : 0;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.rafthttp.conformance.wire;
 
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,7 +41,7 @@ public final class FrameReader {
     public byte[] next() throws IOException {
         if (kind == StreamKind.MESSAGE) {
             byte[] message = sized();
-            return RaftMessage.isLinkHeartbeat(message) ? LINK_HEARTBEAT : message;
+            return isLinkHeartbeat(Message.parseFrom(message)) ? LINK_HEARTBEAT : message;
         }
         int type = in.readUnsignedByte();
         return switch (type) {
@@ -48,6 +50,10 @@ public final class FrameReader {
             case Frames.MSG_APP -> msgApp();
             default -> throw new IOException("a msgapp stream brought a frame of type " + type);
         };
+    }
+
+    private static boolean isLinkHeartbeat(Message message) {
+        return message.getType() == MessageType.MsgHeartbeat && message.getFrom() == 0 && message.getTo() == 0;
     }
 
     private byte[] appEntries() throws IOException {
@@ -65,8 +71,10 @@ public final class FrameReader {
 
     private byte[] msgApp() throws IOException {
         byte[] message = sized();
-        term = RaftMessage.termOf(message);
-        index = RaftMessage.lastIndexOf(message);
+        Message parsed = Message.parseFrom(message);
+        int count = parsed.getEntriesCount();
+        term = parsed.getTerm();
+        index = count == 0 ? parsed.getIndex() : parsed.getEntries(count - 1).getIndex();
         return message;
     }
 

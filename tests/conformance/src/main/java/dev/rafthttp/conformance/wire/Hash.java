@@ -4,17 +4,11 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /** Hashes that every Java has. */
 public final class Hash {
     private Hash() {}
-
-    /** In hexadecimal. */
-    static String sha256(byte[] bytes) {
-        return HexFormat.of().formatHex(of("SHA-256", bytes));
-    }
 
     /** In Base64, as digests in headers are. */
     public static String sha256Base64(byte[] bytes) {

@@ -1,151 +1,168 @@
 package dev.rafthttp.conformance.wire;
 
-import java.nio.ByteBuffer;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.TextFormat;
+import com.google.protobuf.UnknownFieldSet;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.EntryType;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import java.util.Arrays;
 import java.util.List;
 
-/** Builds one {@code raftpb.Message}. Writes only the fields that are set. */
+/** Builds an encoded {@code raftpb.Message}, which may be malformed on purpose, and compares encoded messages. */
 public final class RaftMessage {
-    private static final int TYPE = 1;
-    private static final int TO = 2;
-    private static final int FROM = 3;
-    private static final int TERM = 4;
-    private static final int LOG_TERM = 5;
-    private static final int INDEX = 6;
-    private static final int ENTRIES = 7;
-    private static final int COMMIT = 8;
-    private static final int SNAPSHOT = 9;
-    private static final int CONTEXT = 12;
+    /** Longer byte strings are described by their length and a hash. */
+    private static final int MAX_DESCRIBED_BYTES = 64;
 
-    private static final int ENTRY_TYPE = 1;
-    private static final int ENTRY_TERM = 2;
-    private static final int ENTRY_INDEX = 3;
-    private static final int ENTRY_DATA = 4;
-
-    private final Proto fields = new Proto();
+    private final Message.Builder message = Message.newBuilder();
+    private byte[] suffix = new byte[0];
 
     private RaftMessage() {}
 
     /** A message of a type between two members. */
     public static RaftMessage of(MessageType type, long from, long to) {
-        RaftMessage message = new RaftMessage();
-        message.fields.varint(TYPE, type.ordinal()).varint(TO, to).varint(FROM, from);
-        return message;
+        RaftMessage builder = new RaftMessage();
+        builder.message.setType(type).setFrom(from).setTo(to);
+        return builder;
     }
 
     public RaftMessage term(long term) {
-        fields.varint(TERM, term);
+        message.setTerm(term);
         return this;
     }
 
     public RaftMessage logTerm(long term) {
-        fields.varint(LOG_TERM, term);
+        message.setLogTerm(term);
         return this;
     }
 
     public RaftMessage index(long index) {
-        fields.varint(INDEX, index);
+        message.setIndex(index);
         return this;
     }
 
     public RaftMessage commit(long index) {
-        fields.varint(COMMIT, index);
+        message.setCommit(index);
         return this;
     }
 
     /** Adds an encoded entry. */
     public RaftMessage entry(byte[] entry) {
-        fields.bytes(ENTRIES, entry);
+        try {
+            message.addEntries(Entry.parseFrom(entry));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("not a raftpb.Entry: " + e.getMessage(), e);
+        }
         return this;
     }
 
-    /** Adds a context of eight bytes, as etcd's. */
+    /** Sets a context of eight bytes, like etcd's. */
     public RaftMessage context(long number) {
-        return context(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
+        return context(Frames.u64(number));
     }
 
     public RaftMessage context(byte[] context) {
-        fields.bytes(CONTEXT, context);
+        message.setContext(ByteString.copyFrom(context));
         return this;
     }
 
-    /** Adds a snapshot without data. */
+    /** Sets a snapshot without data. */
     public RaftMessage snapshot(long index, long term, long... voters) {
-        Proto members = new Proto();
-        for (long voter : voters) {
-            members.varint(1, voter);
-        }
-        byte[] metadata = new Proto()
-                .bytes(1, members.toBytes())
-                .varint(2, index)
-                .varint(3, term)
-                .toBytes();
-        fields.bytes(SNAPSHOT, new Proto().bytes(2, metadata).toBytes());
+        SnapshotMetadata.Builder metadata = message.getSnapshotBuilder().getMetadataBuilder();
+        metadata.setIndex(index).setTerm(term);
+        Arrays.stream(voters).forEach(metadata.getConfStateBuilder()::addVoters);
         return this;
     }
 
-    /** Adds bytes as they are. */
+    /** Appends bytes after the last field. */
     public RaftMessage raw(byte[] bytes) {
-        fields.raw(bytes);
+        suffix = Frames.join(suffix, bytes);
         return this;
     }
 
     public byte[] bytes() {
-        return fields.toBytes();
+        return Frames.join(message.build().toByteArray(), suffix);
     }
 
     /** An encoded {@code raftpb.Entry} of the normal type. */
     public static byte[] entryOf(long term, long index, byte[] data) {
-        return new Proto()
-                .varint(ENTRY_TYPE, 0)
-                .varint(ENTRY_TERM, term)
-                .varint(ENTRY_INDEX, index)
-                .bytes(ENTRY_DATA, data)
-                .toBytes();
+        return Entry.newBuilder()
+                .setType(EntryType.EntryNormal)
+                .setTerm(term)
+                .setIndex(index)
+                .setData(ByteString.copyFrom(data))
+                .build()
+                .toByteArray();
     }
 
-    /** Whether an encoded message keeps a message stream alive, and is not for Raft. */
-    static boolean isLinkHeartbeat(byte[] message) {
-        return number(message, TYPE) == MessageType.MsgHeartbeat.ordinal()
-                && number(message, FROM) == 0
-                && number(message, TO) == 0;
+    /** An encoded varint field that {@code raftpb} does not define. */
+    public static byte[] unknownField(int value) {
+        return UnknownFieldSet.newBuilder()
+                .mergeVarintField(100, value)
+                .build()
+                .toByteArray();
     }
 
-    /** The type of an encoded message, as a number. */
-    public static long typeOf(byte[] message) {
-        return number(message, TYPE);
+    /** Whether Raft sends the type only to itself. */
+    public static boolean isLocal(MessageType type) {
+        return switch (type) {
+            case MsgHup,
+                    MsgBeat,
+                    MsgUnreachable,
+                    MsgSnapStatus,
+                    MsgCheckQuorum,
+                    MsgStorageAppend,
+                    MsgStorageAppendResp,
+                    MsgStorageApply,
+                    MsgStorageApplyResp,
+                    MsgForgetLeader -> true;
+            default -> false;
+        };
     }
 
-    /** The index of an encoded message. */
-    public static long indexOf(byte[] message) {
-        return number(message, INDEX);
+    /**
+     * Decodes a message.
+     *
+     * @throws IllegalArgumentException if the bytes are not protobuf
+     */
+    public static Message parse(byte[] message) {
+        try {
+            return Message.parseFrom(message);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("not a raftpb.Message: " + e.getMessage(), e);
+        }
     }
 
-    /** The context of an encoded message; empty if there is none. */
-    public static byte[] contextOf(byte[] message) {
-        return Field.all(message).stream()
-                .filter(field -> field.number() == CONTEXT)
-                .map(Field::bytes)
-                .reduce(new byte[0], (earlier, later) -> later);
+    /**
+     * Describes an encoded message, in a text that is equal if and only if all values are. A field that is zero or
+     * empty equals an absent one, because etcd's versions differ in which they write. Unknown fields count.
+     *
+     * @throws IllegalArgumentException if the bytes are not protobuf
+     */
+    public static String describe(byte[] message) {
+        return TextFormat.shortDebugString(normalize(parse(message)));
     }
 
-    static long termOf(byte[] message) {
-        return number(message, TERM);
+    private static com.google.protobuf.Message normalize(com.google.protobuf.Message message) {
+        com.google.protobuf.Message.Builder normal =
+                message.newBuilderForType().setUnknownFields(message.getUnknownFields());
+        message.getAllFields().forEach((field, value) -> {
+            if (value instanceof List<?> elements) {
+                elements.forEach(element -> normal.addRepeatedField(field, normalizeValue(element)));
+            } else if (!normalizeValue(value).equals(normal.getField(field))) {
+                normal.setField(field, normalizeValue(value));
+            }
+        });
+        return normal.build();
     }
 
-    /** The index of the last entry, or of the message if it has none. */
-    static long lastIndexOf(byte[] message) {
-        List<Field> entries = Field.all(message).stream()
-                .filter(field -> field.number() == ENTRIES)
-                .toList();
-        return entries.isEmpty()
-                ? indexOf(message)
-                : number(entries.get(entries.size() - 1).bytes(), ENTRY_INDEX);
-    }
-
-    private static long number(byte[] message, int field) {
-        return Field.all(message).stream()
-                .filter(each -> each.number() == field)
-                .mapToLong(Field::value)
-                .reduce(0, (earlier, later) -> later);
+    private static Object normalizeValue(Object value) {
+        if (value instanceof ByteString bytes && bytes.size() > MAX_DESCRIBED_BYTES) {
+            return ByteString.copyFromUtf8(bytes.size() + " bytes, SHA-256 " + Hash.sha256Base64(bytes.toByteArray()));
+        }
+        return value instanceof com.google.protobuf.Message nested ? normalize(nested) : value;
     }
 }

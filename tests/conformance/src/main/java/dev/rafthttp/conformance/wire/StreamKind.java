@@ -1,5 +1,7 @@
 package dev.rafthttp.conformance.wire;
 
+import dev.rafthttp.raftpb.MessageType;
+
 /** The two streams from one member to another. */
 public enum StreamKind {
     /** Carries MsgApp, in msgappv2 frames. */

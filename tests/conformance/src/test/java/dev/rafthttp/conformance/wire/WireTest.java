@@ -3,12 +3,13 @@ package dev.rafthttp.conformance.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.raftpb.MessageType;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The suite's own encoder and reader, held to bytes that are written out. */
+/** How the suite compares messages and reads frames. */
 class WireTest {
     private static final byte[] DATA = {1};
 
@@ -17,34 +18,27 @@ class WireTest {
     }
 
     @Test
-    void shouldWriteAMessageAsProtobufDoes() {
-        byte[] message = app().term(300).bytes();
-
-        assertThat(message).containsExactly(0x08, 3, 0x10, 2, 0x18, 1, 0x20, 0xac, 0x02);
-    }
-
-    @Test
     void shouldCallTwoMessagesEqualWhenOneWritesZeros() {
         byte[] zeros = app().term(0).index(0).context(new byte[0]).bytes();
 
-        assertThat(Value.of(zeros)).isEqualTo(Value.of(app().bytes())).isEqualTo("type=MsgApp to=2 from=1");
+        assertThat(RaftMessage.describe(zeros)).isEqualTo(RaftMessage.describe(app().bytes())).isEqualTo("type: MsgApp to: 2 from: 1");
     }
 
     @Test
     void shouldTellMessagesApartWhenOneHasAnotherEntryOrAnUnknownField() {
-        String empty = Value.of(app().entry(new byte[0]).bytes());
-        String full = Value.of(app().entry(RaftMessage.entryOf(1, 1, DATA)).bytes());
+        String empty = RaftMessage.describe(app().entry(new byte[0]).bytes());
+        String full = RaftMessage.describe(app().entry(RaftMessage.entryOf(1, 1, DATA)).bytes());
         String unknown =
-                Value.of(app().raw(new Proto().varint(100, 7).toBytes()).bytes());
+                RaftMessage.describe(app().raw(RaftMessage.unknownField(7)).bytes());
 
-        assertThat(List.of(Value.of(app().bytes()), empty, full, unknown)).doesNotHaveDuplicates();
+        assertThat(List.of(RaftMessage.describe(app().bytes()), empty, full, unknown)).doesNotHaveDuplicates();
     }
 
     @Test
     void shouldRefuseBytesThatAreNoProtobuf() {
-        assertThatThrownBy(() -> Value.of(new byte[] {0x0a, 5, 1}))
+        assertThatThrownBy(() -> RaftMessage.describe(new byte[] {0x0a, 5, 1}))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("longer than the message");
+                .hasMessageContaining("not a raftpb.Message");
     }
 
     @Test
@@ -57,8 +51,8 @@ class WireTest {
 
         assertThat(frames.next()).isEmpty();
         assertThat(frames.next()).isEqualTo(first);
-        assertThat(Value.of(frames.next()))
-                .isEqualTo(Value.of(app().term(7)
+        assertThat(RaftMessage.describe(frames.next()))
+                .isEqualTo(RaftMessage.describe(app().term(7)
                         .logTerm(7)
                         .index(11)
                         .entry(entry)

@@ -1,0 +1,23 @@
+package dev.rafthttp.conformance;
+
+import dev.rafthttp.conformance.member.Dialect;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code bin/rafthttp-conformance} runs in JUnit's console launcher. System properties configure it. */
+final class Conformance {
+    @TestFactory
+    Stream<DynamicTest> cases(@TempDir Path directory) throws IOException, InterruptedException {
+        return Suite.start(
+                System.getProperty("command").lines().toList(),
+                Dialect.valueOf(System.getProperty("dialect", "etcd").toUpperCase(Locale.ROOT)),
+                System.getProperty("cases", ""),
+                Integer.parseInt(System.getProperty("timeoutFactor", "1")),
+                directory);
+    }
+}
