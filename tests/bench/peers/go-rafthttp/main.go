@@ -320,12 +320,6 @@ func main() {
 			fmt.Printf(name+" replay n=%d  %.0f msg/s  cpu %.2f us/msg%s\n", *count, float64(*count)/seconds,
 				(cpuMicros()-before)/float64(*count), wire(bytes, *count))
 		}
-	case "latency":
-		end := time.Now().Add(time.Duration(*warmUp) * time.Second)
-		b.pace(*rate, b.msgApp, func() bool { return time.Now().Before(end) })
-		for next() {
-			fmt.Printf(name+" size=%d rate=%d %s\n", *size, *rate, percentiles(b.pace(*rate, b.msgApp, times(*count))))
-		}
 	case "paced":
 		b.oneAtATime(*warmUp)
 		settled := time.Now().Add(time.Second)
@@ -347,7 +341,7 @@ func main() {
 			fmt.Printf(name+" mixed size=%d rate=%d %s  %s\n", *size, *rate, latencies, b.rates(*count, <-done))
 		}
 	default:
-		fail(fmt.Errorf("mode %q is none of throughput, replay, latency, paced, mixed", mode))
+		fail(fmt.Errorf("mode %q is none of throughput, replay, paced, mixed", mode))
 	}
 }
 

@@ -1,7 +1,10 @@
 package dev.rafthttp.bench;
 
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
 /** Runs {@code bin/rafthttp-bench COMMAND}. */
 @Command(
@@ -10,14 +13,10 @@ import picocli.CommandLine.Command;
         subcommands = {
             Throughput.class,
             Replay.class,
-            Latency.class,
             Paced.class,
             Mixed.class,
             Peers.class,
-            Groups.class,
-            Soak.class,
             Writes.class,
-            Codecs.class,
             Compare.class,
             Report.class
         },
@@ -27,6 +26,11 @@ final class Main {
 
     static CommandLine commandLine() {
         return new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true);
+    }
+
+    @Command(name = "jmh", description = "the codec's microbenchmarks; JMH's options follow --, as in: jmh -- -prof gc")
+    void jmh(@Parameters(paramLabel = "JMH-OPTION", arity = "0..*") String @Nullable [] options) throws IOException {
+        org.openjdk.jmh.Main.main(options == null ? new String[0] : options);
     }
 
     public static void main(String[] args) {

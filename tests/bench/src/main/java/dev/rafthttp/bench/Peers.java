@@ -2,7 +2,7 @@ package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.bench.link.RafthttpLink;
-import dev.rafthttp.bench.load.InTurn;
+import dev.rafthttp.bench.load.RoundRobinLoad;
 import dev.rafthttp.bench.measure.Heap;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.ProcessCpu;
@@ -99,7 +99,7 @@ final class Peers implements Callable<Integer> {
 
     private Cost run(int peers) {
         PrintWriter out = spec.commandLine().getOut();
-        InTurn load = new InTurn(peers, size, window);
+        RoundRobinLoad load = new RoundRobinLoad(peers, size, window);
         ProcessCpu cpu = new ProcessCpu();
         try (RafthttpLink link = new RafthttpLink(peers, load::arrived)) {
             long unconnected = Heap.liveBytes();

@@ -74,7 +74,7 @@ final class Report implements Callable<Integer> {
                 .check()
                 .strip();
         Runner runner = new Runner(LARGE_HEAP, rounds, null, quick, err);
-        List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS, null);
+        List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS);
         measureTransports(runner, programs);
         measureMemory(new Runner(SMALL_HEAP, 1, null, quick, err));
         measureStores(err);
@@ -87,27 +87,27 @@ final class Report implements Callable<Integer> {
     }
 
     private void measureTransports(Runner runner, List<Program> programs) throws IOException, InterruptedException {
-        Comparison small = runner.runInShort(Scenario.THROUGHPUT_128, programs);
+        Comparison small = runner.run(Scenario.THROUGHPUT_128, programs);
         add("small", "Messages per second, 128 B entries", HIGHER, bars(small, Metric.MESSAGES, "rafthttp"));
         add("small-cpu", "CPU per message at full speed, µs", LOWER, bars(small, Metric.CPU, "rafthttp"));
-        Comparison large = runner.runInShort(Scenario.THROUGHPUT_1M, programs);
+        Comparison large = runner.run(Scenario.THROUGHPUT_1M, programs);
         add("large", "MB per second, 1 MiB entries", HIGHER, bars(large, Metric.MEGABYTES, "rafthttp"));
-        Comparison paced = runner.runInShort(Scenario.PACED, programs);
+        Comparison paced = runner.run(Scenario.PACED, programs);
         add("p50", "Median latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P50, "rafthttp"));
         add("p99", "p99 latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P99, "rafthttp"));
         add("paced-cpu", "CPU per message at 2,000 messages/s, µs", LOWER, bars(paced, Metric.CPU, "rafthttp"));
-        Comparison mixed = runner.runInShort(Scenario.MIXED, programs);
+        Comparison mixed = runner.run(Scenario.MIXED, programs);
         add("heartbeat", "p99 latency of heartbeats under load, µs", LOWER, bars(mixed, Metric.P99, "rafthttp"));
         String zstd = "rafthttp with zstd";
-        Comparison replay = runner.runInShort(Scenario.REPLAY, programs);
+        Comparison replay = runner.run(Scenario.REPLAY, programs);
         add("wire", "IP bytes per message, Kubernetes traffic", LOWER, bars(replay, Metric.WIRE, zstd));
         add("wire-cpu", "CPU per message, Kubernetes traffic, µs", LOWER, bars(replay, Metric.CPU, zstd));
-        Comparison slow = runner.runInShort(Scenario.REPLAY_100MBIT, programs);
+        Comparison slow = runner.run(Scenario.REPLAY_100MBIT, programs);
         add("slow-link", "Messages per second at 100 Mbit/s", HIGHER, bars(slow, Metric.MESSAGES, zstd));
     }
 
     private void measureMemory(Runner runner) throws IOException, InterruptedException {
-        Comparison paced = runner.runInShort(Scenario.PACED, runner.programs(List.of(Scenario.PACED), PEERS, null));
+        Comparison paced = runner.run(Scenario.PACED, runner.programs(List.of(Scenario.PACED), PEERS));
         List<Bar> bars = new ArrayList<>();
         paced.median("rafthttp", Carrier.RAFTHTTP, Metric.RESIDENT)
                 .ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));

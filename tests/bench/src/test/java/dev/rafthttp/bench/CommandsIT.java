@@ -2,19 +2,19 @@ package dev.rafthttp.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.bench.compare.Row;
-import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.link.Carrier;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -57,17 +57,6 @@ class CommandsIT {
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip()).matches("rafthttp " + line + "  cpu [\\d.]+ us/msg" + WIRE);
-    }
-
-    @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // which would be built by a build within this one
-    void shouldPrintOneLineOfLatencyWhenRunOnce(Carrier carrier) {
-        int status = run(("latency --runs 1 --warm-up 0 --count 100 --transport " + carrier).split(" "));
-
-        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString().strip())
-                .matches(carrier
-                        + " size=128 rate=2000 n=\\d+ p50=[\\d.]+us p99=[\\d.]+us p999=[\\d.]+us max=[\\d.]+us");
     }
 
     @ParameterizedTest
@@ -133,29 +122,14 @@ class CommandsIT {
     }
 
     @Test
-    void shouldPrintALineAMinuteAndWhatBecameOfThemWhenSoaked() {
-        int status = run("soak", "--quick");
+    void shouldRunEachCodecBenchmarkUnderJmh(@TempDir Path directory) {
+        Path results = directory.resolve("results.csv");
+
+        int status = run(("jmh -- -foe true -f 0 -wi 0 -i 1 -r 10ms -p entries=1 -p size=128 -rff " + results)
+                .split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString().lines())
-                .hasSize(3)
-                .last()
-                .satisfies(line -> Row.of(Scenario.SOAK)
-                        .forEach(row ->
-                                assertThat(row.metric().in(line)).as(line).isPresent()));
-    }
-
-    @Test
-    void shouldPrintEachCaseAndTheWorstWhenCodecsRun() {
-        int status = run("codecs", "--quick", "--entries", "1", "--size", "128");
-
-        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString().lines())
-                .hasSize(4)
-                .last()
-                .satisfies(line -> Row.of(Scenario.CODECS)
-                        .forEach(row ->
-                                assertThat(row.metric().in(line)).as(line).isPresent()));
+        assertThat(results).content().contains(".encode", ".decode", ".rebuild");
     }
 
     @ParameterizedTest
@@ -165,14 +139,12 @@ class CommandsIT {
         "throughput --window 0, --window is 0",
         "throughput --transport pigeon, pigeon",
         "replay --transport tcp --peer-compression zstd, cannot be used with --transport tcp",
-        "latency --rate 0, --rate is 0",
+        "paced --rate 0, --rate is 0",
         "mixed --count 0, --count is 0",
         "peers --from 3 --to 2, --to is 2",
-        "soak --minutes 0, --minutes is 0",
         "compare --rounds 0, --rounds is 0",
-        "compare --scenarios nothing, nothing",
+        "compare --scenario nothing, nothing",
         "compare --peers pigeon, pigeon",
-        "compare --short --scenario soak, soak cannot be run with --short",
         "paced --seconds 0, --seconds is 0",
         "writes --writers 0, --writers is 0",
         "writes --stores pigeon, pigeon",

@@ -15,8 +15,6 @@ import java.util.stream.Collectors;
 
 /** Collects the numbers that the programs print in one scenario, and makes the scenario's rows of the table. */
 public final class Comparison {
-    /** The column of another build of this project. */
-    public static final String BEFORE = "before";
 
     /** What not every command, build and system measures. */
     private static final Set<Metric> OPTIONAL = Set.of(Metric.WIRE, Metric.RESIDENT, Metric.SIDECAR_RESIDENT);
@@ -26,8 +24,6 @@ public final class Comparison {
 
     /** For each program and number, the median of each round. */
     private final Map<Source, Map<Metric, List<Double>>> rounds = new HashMap<>();
-
-    private final Map<Target.Verdict, Integer> verdicts = new EnumMap<>(Target.Verdict.class);
 
     /** @param programs the programs in the order of the columns, this project's first; some may have no numbers here */
     public Comparison(Scenario scenario, List<String> programs) {
@@ -43,9 +39,9 @@ public final class Comparison {
             header.append(' ').append(other).append(" | ratio |");
             rule.append("---|---|");
         }
-        return header.append(" target | verdict | wire bytes per message |\n")
+        return header.append(" wire bytes per message |\n")
                 .append(rule)
-                .append("---|---|---|")
+                .append("---|")
                 .toString();
     }
 
@@ -59,7 +55,7 @@ public final class Comparison {
     }
 
     /**
-     * Adds the lines of one run of one of our builds.
+     * Adds the lines of one run of ours.
      *
      * @param carrier the transport in process, or sidecars
      * @throws IllegalArgumentException if no line has the numbers of the scenario
@@ -87,18 +83,9 @@ public final class Comparison {
         }
     }
 
-    /**
-     * Makes a row for each number. It has the median of all rounds, the median ratio of our number to the other's, and
-     * the verdict on each target.
-     */
+    /** Makes a row for each number: the median of all rounds, and the median ratio of ours to each other program's. */
     public String rows() {
-        verdicts.clear();
         return Row.of(scenario).stream().map(this::row).collect(Collectors.joining());
-    }
-
-    /** How often each verdict occurs in the rows that were made last. */
-    public Map<Target.Verdict, Integer> verdicts() {
-        return Map.copyOf(verdicts);
     }
 
     /** The median of a program's rounds. Empty if it has not taken part, or has not measured that. */
@@ -118,15 +105,7 @@ public final class Comparison {
                     .append(ratio.isPresent() ? Lines.format("%.2f ×", ratio.getAsDouble()) : "")
                     .append(" |");
         }
-        String targets = row.targets().stream().map(Target::toString).collect(Collectors.joining("; "));
-        String checked = row.targets().stream()
-                .map(target -> check(target, row).toString())
-                .collect(Collectors.joining("; "));
         return cells.append(' ')
-                .append(targets)
-                .append(" | ")
-                .append(checked)
-                .append(" | ")
                 .append(row.equals(Row.of(scenario).get(0)) ? wireBytes() : "")
                 .append(" |\n")
                 .toString();
@@ -134,18 +113,11 @@ public final class Comparison {
 
     /** {@code rafthttp 120, go 1,540}. */
     private String wireBytes() {
-        Row wire = new Row(scenario, Carrier.RAFTHTTP, Metric.WIRE, List.of());
+        Row wire = new Row(scenario, Carrier.RAFTHTTP, Metric.WIRE);
         return programs.stream()
                 .filter(program -> !values(program, wire).isEmpty())
                 .map(program -> program + " " + number(medianOf(values(program, wire))))
                 .collect(Collectors.joining(", "));
-    }
-
-    private Target.Verdict check(Target target, Row row) {
-        Target.Verdict verdict = target.verdict(
-                target.beside().isEmpty() ? medianOf(values(programs.get(0), row)) : ratio(target.beside(), row));
-        verdicts.merge(verdict, 1, Integer::sum);
-        return verdict;
     }
 
     private OptionalDouble ratio(String other, Row row) {
@@ -159,11 +131,10 @@ public final class Comparison {
     }
 
     /**
-     * The number in a program's column. Our builds have separate numbers with sidecars; other programs have only one.
+     * The number in a program's column. Ours has separate numbers with sidecars; other programs have only one.
      */
     private List<Double> values(String program, Row row) {
-        boolean isBuild = program.equals(programs.get(0)) || program.equals(BEFORE);
-        Source source = new Source(program, isBuild ? row.carrier() : Carrier.RAFTHTTP);
+        Source source = new Source(program, program.equals(programs.get(0)) ? row.carrier() : Carrier.RAFTHTTP);
         return rounds.getOrDefault(source, Map.of()).getOrDefault(row.metric(), List.of());
     }
 
@@ -185,6 +156,6 @@ public final class Comparison {
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
 
-    /** @param carrier what carried the messages of one of our builds; it has no meaning for other programs */
+    /** @param carrier what carried the messages of ours; it has no meaning for other programs */
     private record Source(String program, Carrier carrier) {}
 }

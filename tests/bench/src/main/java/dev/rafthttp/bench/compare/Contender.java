@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * A program that takes part in one scenario.
  *
- * @param carrier what carries the messages if the program is one of our builds; otherwise {@link Carrier#RAFTHTTP}
+ * @param carrier what carries the messages if the program is ours; otherwise {@link Carrier#RAFTHTTP}
  * @param options the options that choose this carrier
  */
 public record Contender(Program program, Carrier carrier, List<String> options) {
@@ -26,12 +26,12 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
             Program program = scenario.hasSlowLink() ? new Program(each.name(), SlowLink.around(each.command())) : each;
             if (scenario.isCompressed() && program.name().equals(Carrier.RAFTHTTP.toString())) {
                 contenders.add(new Contender(program, Carrier.RAFTHTTP, List.of("--peer-compression=zstd")));
-            } else if (program.isBuild() && !scenario.isCompressed()) {
+            } else if (program.isOurs() && !scenario.isCompressed()) {
                 contenders.add(of(scenario, program, Carrier.RAFTHTTP));
                 if (scenario.isForSidecars()) {
                     contenders.add(of(scenario, program, Carrier.SIDECAR));
                 }
-            } else if (!program.isBuild() && scenario.takes(program.name())) {
+            } else if (!program.isOurs() && scenario.takes(program.name())) {
                 List<String> options = program.isGo()
                         ? List.of()
                         : Variant.find(program.name())

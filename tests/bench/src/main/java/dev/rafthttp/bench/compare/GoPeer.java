@@ -5,6 +5,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -132,7 +133,7 @@ public enum GoPeer {
         }
         List<String> command = new ArrayList<>(List.of("go", "build", "-o", program.toString()));
         command.addAll(files());
-        Command.of(command).in(source).env(environment()).timeout(Build.LIMIT).check();
+        Command.of(command).in(source).env(environment()).timeout(Duration.ofMinutes(20)).check();
         return program;
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.bench.compare;
 
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.load.Capture;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.testkit.Checkout;
@@ -32,67 +33,36 @@ public record Runner(
     /** The captured stream, as the peers in Go read it. */
     private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
 
-    /**
-     * Builds the programs. This project's is the first. A peer in Go that cannot be built here is left out.
-     *
-     * @param before another checkout that takes part; null for none
-     */
-    public List<Program> programs(List<Scenario> scenarios, List<String> peers, @Nullable Path before)
-            throws IOException, InterruptedException {
+    /** Builds the programs. This project's is the first. A peer in Go that cannot be built here is left out. */
+    public List<Program> programs(List<Scenario> scenarios, List<String> peers) throws IOException, InterruptedException {
         if (scenarios.stream().anyMatch(Scenario::isReplay)) {
             new Capture(capture).write(MESSAGES);
         }
-        boolean sidecars = scenarios.stream().anyMatch(Scenario::isForSidecars);
-        if (sidecars) {
-            new Build(Checkout.root()).makeSidecar();
+        if (scenarios.stream().anyMatch(Scenario::isForSidecars)) {
+            SidecarProcess.build();
         }
-        String ours = System.getProperty("java.class.path");
         List<Program> programs = new ArrayList<>();
-        programs.add(new Program(Carrier.RAFTHTTP.toString(), java(ours)));
-        if (before != null) {
-            Build build = new Build(before.toAbsolutePath().normalize());
-            build.makeBench();
-            if (sidecars) {
-                build.makeSidecar();
-            }
-            programs.add(new Program(Comparison.BEFORE, java(build.classPath())));
-        }
+        programs.add(new Program(Carrier.RAFTHTTP.toString(), java()));
         for (String peer : peers) {
             Optional<GoPeer> go = GoPeer.find(peer);
             if (go.isPresent()) {
                 addGo(go.get(), programs);
             } else {
-                programs.add(new Program(peer, java(ours)));
+                programs.add(new Program(peer, java()));
             }
         }
         return programs;
     }
 
-    /** Runs the rounds, each run in a new process. */
-    public Comparison run(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
-        List<Contender> contenders = Contender.of(scenario, programs);
-        Comparison comparison =
-                new Comparison(scenario, programs.stream().map(Program::name).toList());
-        for (int round = 0; round < scenario.rounds(rounds); round++) {
-            for (Contender contender : contenders) {
-                List<String> arguments = new ArrayList<>(scenario.arguments(quick));
-                arguments.addAll(options(scenario, contender));
-                List<String> lines = contender.program().run(arguments, errors(scenario, contender), progress::println);
-                comparison.add(contender.program().name(), contender.carrier(), lines);
-            }
-        }
-        return comparison;
-    }
-
     /** Runs the rounds. All processes live until the last round has ended, and only one of them works at a time. */
-    public Comparison runInShort(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
+    public Comparison run(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
         List<Contender> contenders = Contender.of(scenario, programs);
         Comparison comparison =
                 new Comparison(scenario, programs.stream().map(Program::name).toList());
         List<WarmProgram> warm = new ArrayList<>();
         try {
             for (Contender contender : contenders) {
-                List<String> arguments = new ArrayList<>(scenario.shortArguments(quick));
+                List<String> arguments = new ArrayList<>(scenario.arguments(quick));
                 arguments.addAll(options(scenario, contender));
                 arguments.addAll(List.of("--on-demand", "--runs", String.valueOf(rounds + 1)));
                 warm.add(contender.program().warm(arguments, errors(scenario, contender)));
@@ -157,11 +127,11 @@ public record Runner(
         }
     }
 
-    private List<String> java(String classPath) {
+    private List<String> java() {
         List<String> command = new ArrayList<>();
         command.add(Jvm.JAVA.toString());
         command.addAll(javaOptions);
-        command.addAll(List.of("-cp", classPath, MAIN));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN));
         return command;
     }
 }

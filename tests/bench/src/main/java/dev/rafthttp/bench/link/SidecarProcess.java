@@ -82,4 +82,11 @@ public final class SidecarProcess implements AutoCloseable {
             process.terminate();
         }
     }
+
+    /** Has the launcher build the sidecar if it is older than its sources, so that no measurement includes that. */
+    public static void build() {
+        Command.of(Checkout.resolve("bin/rafthttp"), "sidecar", "--help")
+                .timeout(Duration.ofMinutes(20))
+                .check();
+    }
 }

@@ -1,9 +1,7 @@
 package dev.rafthttp.bench.measure;
 
 import com.google.errorprone.annotations.FormatMethod;
-import java.util.List;
 import java.util.Locale;
-import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /** The format of the line that each run prints. The peer in Go prints the same. */
@@ -45,13 +43,6 @@ public final class Lines {
         return format(
                 "cpu %.2f us/msg  %.2f switches/msg",
                 taken.cpuNanos() / 1e3 / count, (double) taken.switches() / count);
-    }
-
-    /** The median and the middle half of a value of each run: {@code 0.953 (0.880 to 1.028)}. */
-    public static <T> String middle(List<T> runs, ToDoubleFunction<T> value) {
-        double[] sorted = runs.stream().mapToDouble(value).sorted().toArray();
-        int last = sorted.length - 1;
-        return format("%.3f (%.3f to %.3f)", sorted[last / 2], sorted[last / 4], sorted[last - last / 4]);
     }
 
     @FormatMethod

@@ -14,24 +14,17 @@ public enum Metric {
     SIDECAR_RESIDENT("peak resident MiB of a sidecar", "^sidecar resident ([\\d.]+) MiB"),
     P50("p50 µs", "p50=([\\d.]+)us"),
     P99("p99 µs", "p99=([\\d.]+)us"),
-    P999("p99.9 µs", "p999=([\\d.]+)us"),
     MAX("longest µs", "max=([\\d.]+)us"),
     SWITCHES("context switches per message", "us/msg  ([\\d.]+) switches/msg"),
     SIDECARS_CPU("CPU µs per message of the sidecars alone", "sidecars cpu ([\\d.]+) us/msg"),
     SIDECARS_SWITCHES(
             "context switches per message of the sidecars alone",
             "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
-    ENCODED_BYTES("encode, B per message beyond the message", "encode at most ([\\d.]+) B beyond"),
-    DECODED_SHARE("decode, B ÷ the message's own", "decode at most ([\\d.]+) x"),
     PEERS_MESSAGES("messages/s", "(\\d+) messages a second to all"),
     PEERS_CPU("CPU µs per message", "at ([\\d.]+) us of CPU each"),
     CPU_GROWTH("CPU per message ÷ one peer's", "([\\d.]+) x the CPU"),
     THREAD_GROWTH("additional threads", "(-?\\d+) threads more"),
-    PEER_HEAP("KiB of heap per peer at rest", "(\\d+) KiB of heap a peer"),
-    LAST_MINUTE("last minute ÷ first minute", "last minute ([\\d.]+) of the first"),
-    LAST_HEAP("heap after GC, last ÷ first", "heap ([\\d.]+) of the first"),
-    LOST("lost", "(\\d+) lost in all"),
-    LONGEST_PAUSE("longest GC pause ms", "longest pause (\\d+) ms");
+    PEER_HEAP("KiB of heap per peer at rest", "(\\d+) KiB of heap a peer");
 
     private final String title;
     private final Pattern pattern;

@@ -1,9 +1,9 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.compare.Build;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Command;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,7 +32,7 @@ enum GoTransport {
         }
         Command.of(command)
                 .in(Checkout.resolve("examples/go-raft"))
-                .timeout(Build.LIMIT)
+                .timeout(Duration.ofMinutes(20))
                 .check();
         return program;
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A process with three members and their clients. It takes a line for each measurement, and responds with its {@link Sample}.
  *
  * <p>A store is a class with a constructor for a directory and the members' ports. It is a {@code BiConsumer} of a key and its
- * value, which returns when the write has been applied, so that stores need nothing of this module.
+ * value, which returns when the write has been applied.
  */
 public final class LibraryProcess {
     private static final int MEMBERS = 3;

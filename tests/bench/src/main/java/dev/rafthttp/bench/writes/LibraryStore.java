@@ -31,10 +31,11 @@ final class LibraryStore implements Store {
      * @param store the class that {@link LibraryProcess} makes
      * @param size bytes of each value
      */
-    LibraryStore(String classPath, String store, int size) throws IOException {
+    LibraryStore(Class<?> store, int size) throws IOException {
         List<Object> words = new ArrayList<>(List.of(Jvm.JAVA));
         words.addAll(JAVA_OPTIONS);
-        words.addAll(List.of("-cp", classPath, LibraryProcess.class.getName(), store, folder.path(), size));
+        words.addAll(List.of("-cp", System.getProperty("java.class.path"), LibraryProcess.class.getName()));
+        words.addAll(List.of(store.getName(), folder.path(), size));
         process = Command.of(words).startPiped();
         output = process.process().inputReader();
         input = process.process().outputWriter();
@@ -44,11 +45,6 @@ final class LibraryStore implements Store {
             close();
             throw e;
         }
-    }
-
-    /** The class path of this process. */
-    static String ownClassPath() {
-        return System.getProperty("java.class.path");
     }
 
     @Override

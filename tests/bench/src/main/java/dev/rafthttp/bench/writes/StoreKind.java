@@ -28,25 +28,13 @@ public enum StoreKind {
     MICRORAFT("MicroRaft over rafthttp") {
         @Override
         public Store open(int size) throws IOException, InterruptedException {
-            return new LibraryStore(LibraryStore.ownClassPath(), MicroRaftOverRafthttp.class.getName(), size);
+            return new LibraryStore(MicroRaftOverRafthttp.class, size);
         }
     },
     MICRORAFT_GRPC("MicroRaft over gRPC") {
         @Override
         public Store open(int size) throws IOException, InterruptedException {
-            return new LibraryStore(LibraryStore.ownClassPath(), MicroRaftOverGrpc.class.getName(), size);
-        }
-    },
-    RATIS("Apache Ratis") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new LibraryStore(OtherLibraries.build(), "peers.Ratis", size);
-        }
-    },
-    JRAFT("SOFAJRaft") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new LibraryStore(OtherLibraries.build(), "peers.JRaft", size);
+            return new LibraryStore(MicroRaftOverGrpc.class, size);
         }
     };
 

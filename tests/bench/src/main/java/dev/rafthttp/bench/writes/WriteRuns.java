@@ -1,8 +1,7 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.compare.Build;
+import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.measure.Lines;
-import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -25,7 +24,7 @@ public record WriteRuns(List<Integer> writers, int size, int seconds, int rounds
     public Map<Case, Sample> measure(List<StoreKind> kinds, PrintWriter progress)
             throws IOException, InterruptedException {
         if (kinds.contains(StoreKind.GO_SIDECAR)) {
-            new Build(Checkout.root()).makeSidecar();
+            SidecarProcess.build();
         }
         Map<StoreKind, Store> stores = new EnumMap<>(StoreKind.class);
         try {

@@ -8,12 +8,10 @@ import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Metric;
 import java.util.List;
-import java.util.OptionalDouble;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class ComparisonTest {
     private static List<String> line(double rate, double cpu) {
@@ -30,21 +28,16 @@ class ComparisonTest {
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
-                        "| 128 B, 1 entry, window 2,048: messages/s | 4,000 | 1,000 | 4.00 × |"
-                                + " ≥ 3 × go-3.4 (goal 5); ≥ 3 × grpc; ≥ 0.95 × no-checksums"
-                                + " | met; not measured; not measured |  |",
-                        "| 128 B, 1 entry, window 2,048: CPU µs per message | 0.50 | 2.00 | 0.25 × |"
-                                + " ≤ 0.4 × go-3.4 (goal 0.2) | met |  |");
-        assertThat(comparison.verdicts())
-                .containsOnly(entry(Target.Verdict.MET, 2), entry(Target.Verdict.NOT_MEASURED, 2));
+                        "| 128 B, 1 entry, window 2,048: messages/s | 4,000 | 1,000 | 4.00 × |  |",
+                        "| 128 B, 1 entry, window 2,048: CPU µs per message | 0.50 | 2.00 | 0.25 × |  |");
     }
 
     @Test
     void shouldFillTheColumnOfWireBytesWhenProgramsCountThem() {
-        List<String> programs = List.of("rafthttp", "before", "go-3.4");
+        List<String> programs = List.of("rafthttp", "tcp", "go-3.4");
         Comparison comparison = new Comparison(Scenario.THROUGHPUT_128X64, programs);
         comparison.add("rafthttp", List.of(line(9, 1).get(0) + "  wire 120.0 B/msg"));
-        comparison.add("before", line(9, 1));
+        comparison.add("tcp", line(9, 1));
         comparison.add("go-3.4", List.of(line(9, 1).get(0) + "  wire 1540.0 B/msg"));
 
         assertThat(Comparison.header(programs)).contains("| wire bytes per message |\n");
@@ -53,13 +46,13 @@ class ComparisonTest {
 
     @ParameterizedTest
     @CsvSource({
-        "THROUGHPUT_1M, rafthttp --transport rafthttp; before --transport rafthttp; go; tcp --transport tcp;"
+        "THROUGHPUT_1M, rafthttp --transport rafthttp; go; tcp --transport tcp;"
                 + " no-checksums --peer-checksums=off",
         "RANDOM_4K, rafthttp --peer-compression=zstd; no-compression --peer-compression=off",
         "REPLAY_100MBIT, rafthttp --peer-compression=zstd; go; no-compression --peer-compression=off"
     })
     void shouldChooseTheContendersWhenAScenarioIsAboutAFeature(Scenario scenario, String expected) {
-        List<Program> programs = Stream.of("rafthttp", "before", "go", "tcp", "no-checksums", "no-compression")
+        List<Program> programs = Stream.of("rafthttp", "go", "tcp", "no-checksums", "no-compression")
                 .map(name -> new Program(name, List.of()))
                 .toList();
 
@@ -70,7 +63,7 @@ class ComparisonTest {
 
     @Test
     void shouldRefuseARoundWhenItsLinesLackANumber() {
-        Comparison comparison = new Comparison(Scenario.LATENCY, List.of("rafthttp", "go-3.4"));
+        Comparison comparison = new Comparison(Scenario.MIXED, List.of("rafthttp", "go-3.4"));
 
         assertThatThrownBy(() -> comparison.add("go-3.4", List.of("LOST 3 messages")))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -84,7 +77,6 @@ class ComparisonTest {
 
         assertThat(Metric.P50.in(line)).hasValue(1.5);
         assertThat(Metric.P99.in(line)).hasValue(2.5);
-        assertThat(Metric.P999.in(line)).hasValue(3.5);
         assertThat(Metric.MAX.in(line)).hasValue(4.5);
         assertThat(Metric.MESSAGES.in(line)).hasValue(7);
         assertThat(Metric.MEGABYTES.in(line)).hasValue(8.5);
@@ -103,11 +95,11 @@ class ComparisonTest {
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
-                        "| 256 peers in one process: messages/s | 2,100,000 |  |  |  |  |  |",
-                        "| 256 peers in one process: CPU µs per message | 0.89 |  |  |  |  |  |",
-                        "| 256 peers in one process: CPU per message ÷ one peer's | 1.60 |  |  | ≤ 2.2 (goal 1.5) | met |  |",
-                        "| 256 peers in one process: additional threads | -2.00 |  |  | ≤ 4 (goal 0) | goal met |  |",
-                        "| 256 peers in one process: KiB of heap per peer at rest | 93.00 |  |  | ≤ 256 | met |  |");
+                        "| 256 peers in one process: messages/s | 2,100,000 |  |  |  |",
+                        "| 256 peers in one process: CPU µs per message | 0.89 |  |  |  |",
+                        "| 256 peers in one process: CPU per message ÷ one peer's | 1.60 |  |  |  |",
+                        "| 256 peers in one process: additional threads | -2.00 |  |  |  |",
+                        "| 256 peers in one process: KiB of heap per peer at rest | 93.00 |  |  |  |");
     }
 
     private static List<String> paced(double p50, double cpu, double sidecarsCpu) {
@@ -121,28 +113,20 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldHoldEachBuildBesideTheOtherInProcessAndThroughSidecarsWhenPaced() {
-        Comparison comparison = new Comparison(Scenario.PACED, List.of("rafthttp", "before", "go-3.4", "tcp"));
+    void shouldCompareInProcessAndThroughSidecarsWhenPaced() {
+        Comparison comparison = new Comparison(Scenario.PACED, List.of("rafthttp", "go-3.4", "tcp"));
         comparison.add("rafthttp", paced(22, 60, 0));
         comparison.add("rafthttp", Carrier.SIDECAR, paced(110, 250, 200));
-        comparison.add("before", paced(44, 120, 0));
-        comparison.add("before", Carrier.SIDECAR, paced(220, 500, 400));
         comparison.add("go-3.4", paced(40, 80, 0));
         comparison.add("tcp", paced(20, 50, 0));
 
         String title = "| 128 B at 2,000/s, all processes";
         assertThat(comparison.rows().lines())
                 .contains(
-                        title
-                                + ": CPU µs per message | 60.00 | 120 | 0.50 × | 80.00 | 0.75 × | 50.00 | 1.20 × | ≤ 1 × go-3.4 | met |  |",
-                        title
-                                + ": p50 µs | 22.00 | 44.00 | 0.50 × | 40.00 | 0.55 × | 20.00 | 1.10 × | ≤ 1.15 × tcp | met |  |",
-                        title
-                                + " through two sidecars: CPU µs per message | 250 | 500 | 0.50 × | 80.00 | 3.13 × | 50.00 | 5.00 ×"
-                                + " | ≤ 3 × go-3.4 | **missed** |  |",
-                        title
-                                + " through two sidecars: CPU µs per message of the sidecars alone | 200 | 400 | 0.50 × |  |  |  | "
-                                + " |  |  |  |");
+                        title + ": CPU µs per message | 60.00 | 80.00 | 0.75 × | 50.00 | 1.20 × |  |",
+                        title + ": p50 µs | 22.00 | 40.00 | 0.55 × | 20.00 | 1.10 × |  |",
+                        title + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 | 5.00 × |  |",
+                        title + " through two sidecars: CPU µs per message of the sidecars alone | 200 |  |  |  |  |  |");
     }
 
     @Test
@@ -152,18 +136,5 @@ class ComparisonTest {
         assertThatThrownBy(() -> comparison.add("rafthttp", Carrier.SIDECAR, paced(110, 250, 0)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("of the sidecars alone");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"1000, GOAL_MET", "1001, MET", "5000, MET", "5001, MISSED"})
-    void shouldTellTheGoalFromTheTarget(double measured, Target.Verdict verdict) {
-        assertThat(Target.atMost(5_000, 1_000).verdict(OptionalDouble.of(measured)))
-                .isEqualTo(verdict);
-    }
-
-    @ParameterizedTest
-    @EnumSource(Scenario.class)
-    void shouldHaveATargetWhenItIsAScenario(Scenario scenario) {
-        assertThat(Row.of(scenario)).anyMatch(row -> !row.targets().isEmpty());
     }
 }

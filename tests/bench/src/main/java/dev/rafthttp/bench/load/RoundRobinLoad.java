@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
  * full, the receiver is left out, like a follower that Raft's flow control has paused, so it does not delay the others.
  * All methods but {@link #arrived} belong to the sending thread.
  */
-public final class InTurn {
+public final class RoundRobinLoad {
     private final List<MsgApps> messages = new ArrayList<>();
     private final List<Arrivals> received = new ArrayList<>();
     private final long window;
@@ -22,7 +22,7 @@ public final class InTurn {
      * @param peers whose IDs follow each other from {@link Link#RECEIVER}'s on
      * @param window messages that may be on the way to each
      */
-    public InTurn(int peers, int size, long window) {
+    public RoundRobinLoad(int peers, int size, long window) {
         this.window = window;
         for (int i = 0; i < peers; i++) {
             messages.add(new MsgApps(new MemberId(Link.RECEIVER.value() + i), 1, size));
