@@ -11,11 +11,11 @@ module dev.rafthttp.core {
     exports dev.rafthttp.raftpb;
     exports dev.rafthttp.spi;
     exports dev.rafthttp.spi.relay;
+    exports dev.rafthttp.support;
     exports dev.rafthttp.tls;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.config to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -34,8 +34,7 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.tls to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
             dev.rafthttp.microraft,

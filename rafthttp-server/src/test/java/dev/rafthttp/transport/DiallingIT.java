@@ -10,9 +10,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.testkit.TunnelProxy;
 import dev.rafthttp.tls.PeerTls;
 import java.io.DataInputStream;
@@ -71,7 +71,7 @@ class DiallingIT {
 
     private UnaryOperator<JettyRaftTransport.Builder> tls(String kind) throws IOException {
         Path trusted = caFile();
-        SSLContext context = TrustedCa.read(trusted).newContext();
+        SSLContext context = TlsContexts.load(PeerTls.trusting(trusted));
         PeerTls own = ca.mutual(folder, "a", "127.0.0.1");
         return builder -> switch (kind) {
             case "ca" -> builder.dialTls(PeerTls.trusting(trusted));

@@ -2,11 +2,11 @@ package dev.rafthttp.relay;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.MemberList;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;

@@ -5,9 +5,9 @@ import dev.rafthttp.GroupCallback;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.support.Messages;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -77,7 +77,7 @@ final class GroupInbox {
         if (backlog == null) {
             return false;
         }
-        long size = DecodedSize.heapBytes(envelope.message());
+        long size = Messages.heapBytes(envelope.message());
         if (backlog.bytes + size > maxBytes - bytes) {
             dropped(envelope, backlog.bytes + " bytes already wait for its Raft, of " + maxBytes + " for all groups");
         } else {
@@ -126,7 +126,7 @@ final class GroupInbox {
             backlogs.remove(sequence);
             return null;
         }
-        long size = DecodedSize.heapBytes(next.message());
+        long size = Messages.heapBytes(next.message());
         backlog.bytes -= size;
         bytes -= size;
         return next;

@@ -5,10 +5,10 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.tls.TrustedCa;
-import dev.rafthttp.internal.util.TokenFile;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -269,8 +269,7 @@ public final class SidecarClient implements AutoCloseable {
         }
 
         /**
-         * As above, but asked for the token at every request. A {@link TokenFile} gives the token that a file has at
-         * that time.
+         * As above, but asked for the token at every request. {@link #tokenFile} is the usual case.
          */
         public Builder token(Supplier<String> nodeToken) {
             token = Optional.of(nodeToken);
@@ -278,8 +277,21 @@ public final class SidecarClient implements AutoCloseable {
         }
 
         /**
+         * The file with the token, which is read again for every request.
+         *
+         * @throws UncheckedIOException if the file cannot be read, or holds no token
+         */
+        public Builder tokenFile(Path file) {
+            try {
+                return token(TokenFile.read(file));
+            } catch (IOException e) {
+                throw new UncheckedIOException("token file " + file + " cannot be used: " + e.getMessage(), e);
+            }
+        }
+
+        /**
          * Who must have issued the sidecar's certificate, if its address is {@code https}; by default a CA that the JVM
-         * trusts. The file of the CAs is read again for every connection.
+         * trusts. Changes of the file apply to new connections within 2 s.
          *
          * @param caFile certificates in PEM, one or more
          * @throws UncheckedIOException if the file cannot be read, or holds something else
@@ -288,7 +300,7 @@ public final class SidecarClient implements AutoCloseable {
             try {
                 trusted = Optional.of(TrustedCa.read(caFile));
             } catch (IOException e) {
-                throw new UncheckedIOException(caFile + " cannot be used: " + e.getMessage(), e);
+                throw new UncheckedIOException(e.getMessage(), e);
             }
             return this;
         }

@@ -2,11 +2,8 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads messages from the sidecar for its node, in one long {@code GET /v1/messages}. */
-final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink {
+final class SidecarReader implements LongRequest.Attempt, NodeFrameDecoder.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarReader.class);
 
     private static final int READ_BYTES = 64 << 10;
@@ -36,7 +33,7 @@ final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink
     @Override
     public void run(Runnable connected) throws IOException, InterruptedException, WrongSidecarException {
         sidecar.status();
-        NodeFrameDecoder decoder = new NodeFrameDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        NodeFrameDecoder decoder = new NodeFrameDecoder(NodeFrameDecoder.Memory.UNLIMITED);
         try (InputStream response = sidecar.http().get(SidecarSender.PATH, Map.of())) {
             connected.run();
             byte[] bytes = new byte[READ_BYTES];
@@ -72,12 +69,6 @@ final class SidecarReader implements LongRequest.Attempt, FrameDecoder.FrameSink
     public boolean envelope(Envelope envelope, int encodedBytes) {
         groups.take(envelope);
         return true;
-    }
-
-    /** A sidecar sends no link heartbeats to its node. */
-    @Override
-    public void linkHeartbeat() {
-        LOG.debug("a link heartbeat");
     }
 
     @Override

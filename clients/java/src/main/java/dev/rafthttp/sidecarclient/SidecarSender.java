@@ -3,12 +3,10 @@ package dev.rafthttp.sidecarclient;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -106,11 +104,10 @@ final class SidecarSender implements LongRequest.Attempt {
     }
 
     private static void write(OutgoingQueue from, SidecarPost post) throws IOException, InterruptedException {
-        MessageEncoder encoder = new MessageEncoder();
-        FrameBuffer batch = new FrameBuffer();
+        NodeFrameEncoder batch = new NodeFrameEncoder();
         while (from.await()) {
-            from.take(BATCH_BYTES).forEach(message -> encoder.encode(message, batch));
-            from.takeOfGroups(BATCH_BYTES).forEach(envelope -> NodeFrames.encode(envelope, batch));
+            from.take(BATCH_BYTES).forEach(batch::add);
+            from.takeOfGroups(BATCH_BYTES).forEach(batch::add);
             for (@Nullable ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
                 post.write(piece);
             }

@@ -3,12 +3,11 @@ package dev.rafthttp.sidecarclient;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -154,8 +153,8 @@ final class SidecarSnapshots {
 
     /** False if the post has ended. */
     private static boolean write(Envelope snapshot, SidecarPost post) {
-        FrameBuffer frame = new FrameBuffer();
-        NodeFrames.encode(snapshot, frame);
+        NodeFrameEncoder frame = new NodeFrameEncoder();
+        frame.add(snapshot);
         for (@Nullable ByteBuffer piece = frame.next(); piece != null; piece = frame.next()) {
             if (!write(piece, post)) {
                 return false;

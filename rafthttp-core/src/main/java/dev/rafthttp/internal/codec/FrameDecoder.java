@@ -65,7 +65,7 @@ public interface FrameDecoder extends AutoCloseable {
         boolean message(Message message, int encodedBytes);
 
         /**
-         * Takes a message of a group, as {@link #message} does. Only {@link GroupDecoder} and {@link NodeFrameDecoder} call it.
+         * Takes a message of a group, as {@link #message} does. Only {@link GroupDecoder} calls it.
          *
          * @param encodedBytes the size of its frame without the prefix; 0 for a repeated heartbeat
          */

@@ -1,10 +1,8 @@
 package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,9 +26,7 @@ class SafeFilesTest {
     }
 
     @Test
-    void shouldNameTheLimitWhenAFileOfTokenOrTlsHasNoEnd() {
-        assertThatThrownBy(() -> TokenFile.read(ENDLESS)).hasMessage("it has more than 8192 bytes");
-        assertThatThrownBy(() -> TrustedCa.read(ENDLESS)).hasMessage("the file has more than 1048576 bytes");
+    void shouldNameTheLimitWhenAFileOfTlsHasNoEnd() {
         assertThat(TlsMaterial.errorsIn(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
                 .hasSize(3)
                 .allSatisfy(error -> assertThat(error.toString()).contains("has more than 1048576 bytes"));

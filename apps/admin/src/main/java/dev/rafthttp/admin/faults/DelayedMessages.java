@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.support.Messages;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -37,7 +37,7 @@ final class DelayedMessages implements AutoCloseable {
      * @return false if there is no capacity
      */
     boolean keep(Message message, long nanos, Supplier<CompletionStage<Void>> later) {
-        long size = DecodedSize.heapBytes(message);
+        long size = Messages.heapBytes(message);
         long number = messages.incrementAndGet();
         if (bytes.addAndGet(size) > MAX_BYTES || number > MAX_MESSAGES) {
             release(size);

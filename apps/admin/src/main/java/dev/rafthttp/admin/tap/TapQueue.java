@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.support.Messages;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ final class TapQueue implements PagedResponse.Pages {
 
     void add(Passed passed) {
         synchronized (this) {
-            int size = DecodedSize.weight(passed.message());
+            int size = Messages.weight(passed.message());
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
                 full = true;
                 missed.increment();

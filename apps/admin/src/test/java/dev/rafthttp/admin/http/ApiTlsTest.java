@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TrustedCa;
-import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;
@@ -130,12 +131,14 @@ class ApiTlsTest {
             Files.writeString(token.path(), "new");
             next.mutual(folder, "node", "127.0.0.1");
             Files.writeString(folder.resolve("trusted.pem"), next.pem());
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThatThrownBy(() -> ask(SECRET, next, Map.of()))
+                            .hasMessageContaining("it responded with 401"));
 
             await().atMost(Duration.ofSeconds(60))
                     .ignoreExceptions()
                     .untilAsserted(() -> assertThat(ask(http, close)).isEqualTo("hello"));
         }
-        assertThatThrownBy(() -> ask(SECRET, next, Map.of())).hasMessageContaining("it responded with 401");
     }
 
     @Test
@@ -148,7 +151,9 @@ class ApiTlsTest {
     }
 
     private SSLSocket connect() throws IOException {
-        return (SSLSocket) trusted(ca).newContext().getSocketFactory().createSocket("127.0.0.1", url.getPort());
+        return (SSLSocket) TlsContexts.load(PeerTls.trusting(trusted(ca).file()))
+                .getSocketFactory()
+                .createSocket("127.0.0.1", url.getPort());
     }
 
     private X509Certificate shown() throws IOException {

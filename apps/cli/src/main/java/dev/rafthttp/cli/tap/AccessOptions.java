@@ -2,8 +2,8 @@ package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.internal.tls.TrustedCa;
-import dev.rafthttp.internal.util.TokenFile;
+import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -1,13 +1,14 @@
 package dev.rafthttp.cli.trace;
 
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.NodeFrames;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ final class Replay implements TraceReader.Sink {
     private final boolean isFast;
     private final PrintStream err;
     private final CountDownLatch stop;
-    private final FrameBuffer due = new FrameBuffer();
+    private final ByteArrayOutputStream due = new ByteArrayOutputStream();
     private @Nullable Instant firstTime;
     private long startNanos;
     private long sent;
@@ -46,7 +47,7 @@ final class Replay implements TraceReader.Sink {
         if (!isFast && isStoppedBefore(time)) {
             return false;
         }
-        NodeFrames.encode(target.envelope(routed), due);
+        due.writeBytes(NodeFrames.toBytes(List.of(target.envelope(routed))));
         sent++;
         if (due.size() > MAX_POST_BYTES) {
             flush();
@@ -78,8 +79,8 @@ final class Replay implements TraceReader.Sink {
             return;
         }
         try {
-            dropped += target.post(due.toBytes());
-            due.clear();
+            dropped += target.post(due.toByteArray());
+            due.reset();
         } catch (InterruptedException e) {
             throw interrupted();
         } catch (IOException e) {

@@ -6,7 +6,7 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

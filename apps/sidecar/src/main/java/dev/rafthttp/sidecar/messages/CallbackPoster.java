@@ -3,15 +3,14 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
-import dev.rafthttp.internal.codec.NodeFrames;
-import dev.rafthttp.internal.tls.TrustedCa;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.TokenFile;
-import dev.rafthttp.sidecarclient.internal.FollowedCa;
-import dev.rafthttp.sidecarclient.internal.LocalConnector;
+import dev.rafthttp.sidecarclient.protocol.LocalConnector;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -115,8 +114,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         this.inbox = inbox;
         this.wholePostMillis = wholePostMillis;
         this.token = token;
-        ClientConnector connector = new LocalConnector();
-        trusted.map(FollowedCa::new).ifPresent(connector::setSslContextFactory);
+        ClientConnector connector = new LocalConnector(trusted);
         http = new AnyHostClient(new HttpClientTransportOverHTTP(connector));
     }
 

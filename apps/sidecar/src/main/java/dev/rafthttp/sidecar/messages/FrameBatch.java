@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.NodeFrames;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ public final class FrameBatch implements MessageBatch {
     /** Fits into one array of the buffer, and therefore into one write. */
     private static final int CAPACITY = 60 << 10;
 
-    private final FrameBuffer buffer = new FrameBuffer();
+    private final NodeFrameEncoder buffer = new NodeFrameEncoder();
 
     @Override
     public int capacity() {
@@ -22,7 +22,7 @@ public final class FrameBatch implements MessageBatch {
 
     @Override
     public void add(Envelope envelope) {
-        NodeFrames.encode(envelope, buffer);
+        buffer.add(envelope);
     }
 
     @Override

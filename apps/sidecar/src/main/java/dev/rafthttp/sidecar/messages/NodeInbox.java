@@ -2,9 +2,9 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.support.Messages;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -113,7 +113,7 @@ public final class NodeInbox {
      * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
      */
     public CompletionStage<Void> put(Envelope envelope) {
-        int weight = DecodedSize.weight(envelope.message());
+        int weight = Messages.weight(envelope.message());
         synchronized (this) {
             if (closed) {
                 throw closing();
@@ -239,7 +239,7 @@ public final class NodeInbox {
         for (PeerQueue queue : turns) {
             Envelope next = queue.firstBackpressured();
             while (next != null
-                    && hasCapacity(queue, DecodedSize.weight(next.message()))
+                    && hasCapacity(queue, Messages.weight(next.message()))
                     && (queue.isInGroup()
                             || (queue.size() * peers < part(maxMessages, queue)
                                     && queue.bytes() * peers < part(maxBytes, queue)))) {

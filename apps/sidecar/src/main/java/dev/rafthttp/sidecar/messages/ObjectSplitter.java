@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.admin.http.RefusedRequestException;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 
@@ -15,7 +15,7 @@ final class ObjectSplitter {
     private static final int VALUE_BYTES = 128;
 
     private final int maxBytes;
-    private final MemoryBudget.Charge charge;
+    private final NodeFrameDecoder.Memory charge;
     private final Taker taker;
     private ByteArrayOutputStream object = new ByteArrayOutputStream();
     private long values;
@@ -40,7 +40,7 @@ final class ObjectSplitter {
      * @param maxBytes the largest object, in bytes. Parsed, it may take twice as much
      * @param charge pays for what the object will become, until it has been taken
      */
-    ObjectSplitter(int maxBytes, MemoryBudget.Charge charge, Taker taker) {
+    ObjectSplitter(int maxBytes, NodeFrameDecoder.Memory charge, Taker taker) {
         this.charge = charge;
         this.maxBytes = maxBytes;
         this.taker = taker;
@@ -70,7 +70,7 @@ final class ObjectSplitter {
                 object = new ByteArrayOutputStream();
                 values = 0;
                 taker.object(ByteBuffer.wrap(whole), objectStart);
-                charge.release();
+                charge.use(0);
             }
             offset++;
         }
@@ -129,12 +129,12 @@ final class ObjectSplitter {
 
     private void charge(long bytes) {
         long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
-        if (parsed > Math.max(2L * maxBytes, MemoryBudget.FREE_BYTES)) {
+        if (parsed > Math.max(2L * maxBytes, PostMemory.FREE_BYTES)) {
             throw RefusedRequestException.tooLarge("the object at offset " + objectStart + " has " + values
                     + " values or more, which would take more than " + 2L * maxBytes
                     + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
         }
-        charge.cover(parsed);
+        charge.use(parsed);
     }
 
     /** Releases the part of an object that it holds. */

@@ -8,12 +8,10 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.spi.relay.StreamControl;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +25,7 @@ public final class Outgoing {
     private final MemberId member;
     private final MessageRules rules;
     private final UnsentMessages unsent;
-    private final MemoryBudget posted;
+    private final PostMemory posted;
     private volatile boolean closing;
 
     /**
@@ -52,18 +50,18 @@ public final class Outgoing {
         this.member = member;
         this.rules = new MessageRules(member, peers::isRemoved, true);
         this.unsent = new UnsentMessages(events);
-        this.posted = new MemoryBudget(receiveBytes).share("from the node");
+        this.posted = new PostMemory(receiveBytes / 2);
     }
 
     /**
      * A decoder for frames that the node posts. The memory of all decoders together is bounded. The caller closes it.
      */
     public NodeFrameDecoder newDecoder() {
-        return new NodeFrameDecoder(FrameLimits.DEFAULT, posted);
+        return new NodeFrameDecoder(posted.open());
     }
 
     /** An account in the same budget, for JSON. The caller closes it. */
-    MemoryBudget.Charge newCharge() {
+    NodeFrameDecoder.Memory newCharge() {
         return posted.open();
     }
 

@@ -3,10 +3,10 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.codec.NodeFrames;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.support.Messages;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -96,13 +96,13 @@ final class PeerQueue {
     void admit(List<CompletableFuture<Void>> stages) {
         stages.add(backpressured.element().taken);
         Backpressured first = backpressured.remove();
-        add(first.message, DecodedSize.weight(first.message.message()));
+        add(first.message, Messages.weight(first.message.message()));
     }
 
     /** Removes the first message, which must be admitted. */
     Envelope remove() {
         Envelope first = waiting.remove();
-        int weight = DecodedSize.weight(first.message());
+        int weight = Messages.weight(first.message());
         bytes -= weight;
         turn += weight + NodeFrames.overhead(flow.group);
         return first;

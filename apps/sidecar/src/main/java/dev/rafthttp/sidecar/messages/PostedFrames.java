@@ -1,26 +1,19 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Reads the body of a {@code POST /v1/messages} with frames. Each message is sent as soon as all of it has arrived. */
-public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameSink {
-    /** A link heartbeat, from 0 and to 0. Only the transport itself sends these. */
-    private static final Message LINK_HEARTBEAT =
-            Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
-
+public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private final PostedMessages posted;
     private final NodeFrameDecoder decoder;
     private final FramingError invalid = new FramingError();
@@ -86,12 +79,6 @@ public final class PostedFrames implements RequestBody.Sink, FrameDecoder.FrameS
         posted.send(message, offset);
         offset += encodedBytes;
         return true;
-    }
-
-    @Override
-    public void linkHeartbeat() {
-        posted.drop(DropReason.FROM_MISMATCH, Routed.of(LINK_HEARTBEAT));
-        offset = decoder.offset();
     }
 
     /** The transport does not block, and neither does a response. */

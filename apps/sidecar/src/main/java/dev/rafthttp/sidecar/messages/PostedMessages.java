@@ -9,10 +9,9 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,7 +103,7 @@ public final class PostedMessages {
     }
 
     /** An account for the memory of a body with JSON. The caller closes it. */
-    MemoryBudget.Charge newCharge() {
+    NodeFrameDecoder.Memory newCharge() {
         return outgoing.newCharge();
     }
 

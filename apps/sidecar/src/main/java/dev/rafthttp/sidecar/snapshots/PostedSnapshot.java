@@ -11,13 +11,12 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusalLog;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.NodeFrameDecoder;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.FramingError;
 import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.spi.AsyncSnapshotData;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,7 +49,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread at a time reads. Any thread may end the request, also while another one reads.
  */
-final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.FrameSink {
+final class PostedSnapshot extends AsyncSnapshotData implements NodeFrameDecoder.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(PostedSnapshot.class);
 
     private static final LogLimiter SHORTAGES = new LogLimiter(System::nanoTime);
@@ -263,11 +262,6 @@ final class PostedSnapshot extends AsyncSnapshotData implements FrameDecoder.Fra
     public boolean envelope(Envelope first, int encodedBytes) {
         message = Routed.sentBy(member, first);
         return false;
-    }
-
-    @Override
-    public void linkHeartbeat() {
-        throw new IllegalArgumentException("the message at offset 0 is a link heartbeat: expected a MsgSnap");
     }
 
     /** The length of the snapshot data, or -1 if the request does not tell the length of its body. */

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.RefusedRequestException;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -13,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ObjectSplitterTest {
-    private final MemoryBudget budget = new MemoryBudget(1 << 20);
+    private final PostMemory budget = new PostMemory(1 << 20);
     private static final int MAX_BYTES = 40;
 
     private final List<String> objects = new ArrayList<>();
@@ -96,7 +95,7 @@ class ObjectSplitterTest {
         assertThatThrownBy(() -> large().split(unfinished)).isInstanceOf(MemoryLimitException.class);
 
         first.split(StandardCharsets.UTF_8.encode("\"}"));
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
     }
 
     private ObjectSplitter large() {

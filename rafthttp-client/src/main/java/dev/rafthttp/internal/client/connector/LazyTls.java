@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.internal.tls.CertificateCheck;
-import dev.rafthttp.internal.tls.TrustedCa;
+import dev.rafthttp.internal.tls.JvmTrust;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.client.Origin;
 
@@ -19,7 +19,7 @@ final class LazyTls extends AnyHostTls {
 
     @Override
     SSLContext newContext(Origin origin, CertificateCheck ofHost) {
-        return TrustedCa.newJvmContext(ofHost);
+        return JvmTrust.newContext(ofHost);
     }
 
     /** Loads nothing yet; {@link #makeReady} does. */

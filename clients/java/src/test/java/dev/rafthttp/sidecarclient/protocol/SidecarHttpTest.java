@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecarclient.internal;
+package dev.rafthttp.sidecarclient.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

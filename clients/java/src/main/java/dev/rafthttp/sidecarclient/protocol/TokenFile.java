@@ -1,7 +1,9 @@
-package dev.rafthttp.internal.util;
+package dev.rafthttp.sidecarclient.protocol;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -9,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A bearer token in a file. The file is read again for every request, so that the token can be renewed while node and
- * sidecar run. The token is never printed. Any thread.
+ * sidecar run. The token is never printed. Thread-safe.
  */
 public final class TokenFile implements Supplier<String> {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
@@ -19,7 +21,7 @@ public final class TokenFile implements Supplier<String> {
 
     private final Path path;
     private volatile String last;
-    private volatile String complaint = "";
+    private volatile String lastProblem = "";
 
     private TokenFile(Path path, String last) {
         this.path = path;
@@ -40,23 +42,28 @@ public final class TokenFile implements Supplier<String> {
     public String get() {
         try {
             last = tokenIn(path);
-            complaint = "";
+            lastProblem = "";
         } catch (IOException e) {
-            complainOnce(e.toString());
+            warnOnce(e.toString());
         }
         return last;
     }
 
-    private void complainOnce(String problem) {
-        if (!problem.equals(complaint)) {
-            complaint = problem;
+    private void warnOnce(String problem) {
+        if (!problem.equals(lastProblem)) {
+            lastProblem = problem;
             LOG.warn("the file with the token, {}, cannot be used: {}; the last token stays", path, problem);
         }
     }
 
     private static String tokenIn(Path path) throws IOException {
-        byte[] content = SafeFiles.read(path, MAX_BYTES)
-                .orElseThrow(() -> new IOException("it has more than " + MAX_BYTES + " bytes"));
+        byte[] content;
+        try (InputStream in = Files.newInputStream(path)) {
+            content = in.readNBytes(MAX_BYTES + 1);
+        }
+        if (content.length > MAX_BYTES) {
+            throw new IOException("it has more than " + MAX_BYTES + " bytes");
+        }
         String token = new String(content, StandardCharsets.UTF_8).strip();
         if (token.isEmpty() || token.chars().anyMatch(c -> c <= ' ' || c > '~')) {
             throw new IOException(

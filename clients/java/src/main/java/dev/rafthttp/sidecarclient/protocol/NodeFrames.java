@@ -1,7 +1,11 @@
-package dev.rafthttp.internal.codec;
+package dev.rafthttp.sidecarclient.protocol;
 
+import com.google.protobuf.CodedOutputStream;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
 
 /**
  * The frames between a node and its sidecar: those of the message stream, each of which may have a header before it:
@@ -25,23 +29,27 @@ public final class NodeFrames {
         return overhead(envelope.group()) + envelope.message().getSerializedSize();
     }
 
-    /** Appends a frame. A message of no group has no header. */
-    public static void encode(Envelope envelope, FrameBuffer out) {
-        if (envelope.group() != Envelope.NO_GROUP) {
-            out.putLong(MARKER);
-            out.putLong(envelope.group());
-            out.putLong(envelope.peer().value());
-        }
-        int size = envelope.message().getSerializedSize();
-        out.putLong(size);
-        out.putMessage(envelope.message(), size);
+    /** The frames of some messages, in one array. */
+    public static byte[] toBytes(Collection<Envelope> envelopes) {
+        ByteBuffer frames = ByteBuffer.allocate(
+                Math.toIntExact(envelopes.stream().mapToLong(NodeFrames::size).sum()));
+        envelopes.forEach(envelope -> put(envelope.group(), envelope.peer().value(), envelope.message(), frames));
+        return frames.array();
     }
 
-    /** The same frames, in one array. */
-    public static byte[] toBytes(Iterable<Envelope> envelopes) {
-        FrameBuffer frames = new FrameBuffer();
-        envelopes.forEach(envelope -> encode(envelope, frames));
-        return frames.toBytes();
+    /** Appends a frame to a heap buffer that has room for it. A message of no group has no header. */
+    static void put(long group, long member, Message message, ByteBuffer out) {
+        if (group != Envelope.NO_GROUP) {
+            out.putLong(MARKER).putLong(group).putLong(member);
+        }
+        int size = message.getSerializedSize();
+        out.putLong(size);
+        try {
+            message.writeTo(CodedOutputStream.newInstance(out.array(), out.position(), size));
+        } catch (IOException e) {
+            throw new IllegalStateException("a message is larger than its serialized size of " + size + " bytes", e);
+        }
+        out.position(out.position() + size);
     }
 
     /**

@@ -1,7 +1,5 @@
-package dev.rafthttp.sidecarclient.internal;
+package dev.rafthttp.sidecarclient.protocol;
 
-import dev.rafthttp.internal.tls.TrustedCa;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -28,13 +26,14 @@ import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Transport;
+import org.eclipse.jetty.util.HostPort;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends HTTP requests to one sidecar or relay, over TCP or a Unix socket. Use it for requests that
- * {@link SidecarClient} does not make.
+ * {@code SidecarClient} does not make.
  *
  * <p>Started and closed once, by one thread; the rest is thread-safe. At most eight threads, daemons, carry the
  * requests.
@@ -75,17 +74,16 @@ public final class SidecarHttp implements AutoCloseable {
         address = SidecarAddress.socket(sidecar)
                 .<UnaryOperator<Request>>map(socket -> request -> request.transport(new Transport.TCPUnix(socket)))
                 .orElseGet(() -> {
-                    UrlHost host = SidecarAddress.host(sidecar);
-                    return request -> request.host(host.name()).port(host.port());
+                    HostPort host = SidecarAddress.host(sidecar);
+                    return request -> request.host(host.getHost()).port(host.getPort());
                 });
         QueuedThreadPool threads = new QueuedThreadPool(THREADS);
         threads.setName("sidecar-http");
         threads.setDaemon(true);
-        ClientConnector connector = new LocalConnector();
+        ClientConnector connector = new LocalConnector(trusted);
         connector.setSelectors(1);
         connector.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
         connector.setExecutor(threads);
-        trusted.map(FollowedCa::new).ifPresent(connector::setSslContextFactory);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
         http.setConnectTimeout(TimeUnit.SECONDS.toMillis(RESPONSE_SECONDS));
@@ -105,7 +103,7 @@ public final class SidecarHttp implements AutoCloseable {
     /** A request that is not sent yet. */
     public Request request(HttpMethod method, String path) {
         String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
-        // The host is not in the URL, because Jetty's client would refuse some names that UrlHost allows.
+        // The host is not in the URL, because Jetty's client would reject names with an underscore, as containers have.
         Request request =
                 address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);
         token.ifPresent(

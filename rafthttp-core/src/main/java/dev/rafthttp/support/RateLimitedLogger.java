@@ -1,0 +1,35 @@
+package dev.rafthttp.support;
+
+import dev.rafthttp.internal.util.LogLimiter;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.FormattingTuple;
+import org.slf4j.helpers.MessageFormatter;
+
+/**
+ * Logs at most one warning every 5 s, in the transport's format. For callbacks and listeners, which a peer can trigger
+ * as often as it sends a message. Use one instance per kind of warning. Thread-safe and lock-free.
+ */
+public final class RateLimitedLogger {
+    private final Logger log;
+    private final LogLimiter limiter = new LogLimiter(System::nanoTime);
+
+    /** @param owner the class whose SLF4J logger is written to */
+    public RateLimitedLogger(Class<?> owner) {
+        log = LoggerFactory.getLogger(owner);
+    }
+
+    /**
+     * Logs a warning unless one was logged in the last 5 s. The line ends with the number of suppressed warnings.
+     *
+     * @param format with SLF4J's placeholders. A last argument that is a {@link Throwable} is logged as the cause
+     */
+    public void warn(String format, @Nullable Object... arguments) {
+        long suppressed = limiter.acquire();
+        if (suppressed >= 0) {
+            FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
+            log.warn("{}; {} more since the last such line", line.getMessage(), suppressed, line.getThrowable());
+        }
+    }
+}
