@@ -48,7 +48,7 @@
     <module>apps/sidecar</module>
     <module>apps/relay</module>
     <module>apps/cli</module>
-    <module>integrations/junit</module>
+    <module>apps/junit</module>
     <module>examples/kvstore</module>
     <module>examples/junit</module>
     <module>apps/dist</module>

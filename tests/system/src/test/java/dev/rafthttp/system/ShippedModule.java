@@ -27,7 +27,7 @@ enum ShippedModule {
     ADMIN("apps/admin", SERVER, METRICS, ZSTD, SAFETY, SIDECAR_CLIENT),
     SIDECAR("apps/sidecar", ADMIN),
     RELAY("apps/relay", ADMIN),
-    JUNIT("integrations/junit", RELAY),
+    JUNIT("apps/junit", RELAY),
     CLI("apps/cli", SIDECAR, RELAY),
     KVSTORE("examples/kvstore", CLI, MICRORAFT);
 
