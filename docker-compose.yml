@@ -24,8 +24,10 @@ x-sidecar-environment: &sidecar-environment
   JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
 
 x-node: &node
-  image: rafthttp
-  build: .
+  image: rafthttp-kvstore
+  build:
+    context: .
+    dockerfile: deploy/docker/kvstore/Dockerfile
   command: node
   networks: [clients]
 

@@ -21,10 +21,6 @@
       <artifactId>rafthttp-cli</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-kvstore</artifactId>
-    </dependency>
-    <dependency>
       <!-- The parent has it for tests only, which would hide that it is delivered, and its licence. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>

@@ -3,84 +3,77 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent>
-    <groupId>dev.rafthttp</groupId>
-    <artifactId>rafthttp-parent</artifactId>
-    <version>0.1.0</version>
-    <relativePath>../../pom.xml</relativePath>
-  </parent>
 
+  <!-- No parent, so that you can copy this directory and start your own project from it. -->
+  <groupId>dev.rafthttp</groupId>
   <artifactId>rafthttp-kvstore</artifactId>
+  <version>0.1.0</version>
   <name>rafthttp key-value store</name>
-  <description>A replicated key-value store: MicroRaft over this transport, in one process, or as nodes beside sidecars.</description>
+  <description>A replicated key-value store on MicroRaft: a cluster in one process, or nodes beside sidecars.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
-    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <rafthttp.version>0.1.0</rafthttp.version>
+    <protobuf.version>3.25.8</protobuf.version>
+    <maven.compiler.release>17</maven.compiler.release>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- For rafthttp's own build, which skips the unit tests when it runs the integration tests. -->
+    <skipTests>false</skipTests>
+    <skipUnitTests>${skipTests}</skipUnitTests>
   </properties>
 
   <dependencies>
     <dependency>
-      <!-- Options, logging and the dashboard. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-cli</artifactId>
-    </dependency>
-    <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-server</artifactId>
+      <version>${rafthttp.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-microraft</artifactId>
+      <version>${rafthttp.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-sidecar-client</artifactId>
+      <version>${rafthttp.version}</version>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
+      <version>2.2.2</version>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
+      <version>4.7.7</version>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
+      <version>2.13.2</version>
     </dependency>
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
+      <version>3.53.4.0</version>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <version>1.6.6</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- The fixtures, here and below. -->
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-core</artifactId>
-      <type>test-jar</type>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-microraft</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar-client</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-testkit</artifactId>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <version>3.27.7</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -90,6 +83,67 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <version>3.10.3</version>
+        <configuration>
+          <protocVersion>${protobuf.version}</protocVersion>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <version>3.5.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.15.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.6.0</version>
+        <configuration>
+          <skipTests>${skipUnitTests}</skipTests>
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <version>3.5.1</version>
+      </plugin>
+      <plugin>
+        <!-- The class path of bin/kvstore. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.9.0</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+        <version>3.11.0</version>
+        <configuration>
+          <java>
+            <palantirJavaFormat>
+              <version>2.103.0</version>
+            </palantirJavaFormat>
+            <formatAnnotations/>
+          </java>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -38,11 +38,6 @@
       <artifactId>rafthttp-kvstore</artifactId>
       <exclusions>
         <exclusion>
-          <!-- What its commands need, among that another configuration of the log. -->
-          <groupId>dev.rafthttp</groupId>
-          <artifactId>rafthttp-cli</artifactId>
-        </exclusion>
-        <exclusion>
           <groupId>dev.rafthttp</groupId>
           <artifactId>rafthttp-sidecar-client</artifactId>
         </exclusion>

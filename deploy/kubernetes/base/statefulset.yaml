@@ -124,7 +124,7 @@ spec:
               mountPath: /tmp
         # Your own Raft node goes here.
         - name: node
-          image: rafthttp
+          image: rafthttp-kvstore
           imagePullPolicy: IfNotPresent
           args:
             - node

@@ -5,6 +5,7 @@ import dev.rafthttp.cli.decode.DecodeCommand;
 import dev.rafthttp.cli.decode.PrintCommand;
 import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.CompletionCommand;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.cli.relay.InsertCheckCommand;
@@ -20,6 +21,7 @@ import dev.rafthttp.cli.trace.ReplayCommand;
 import dev.rafthttp.cli.verify.VerifyNodeCommand;
 import java.io.PrintStream;
 import java.security.Security;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +78,11 @@ public final class Main {
      */
     static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, CountDownLatch stop) {
-        return Commands.run(args, environment, out, err, errors -> commands(errors, out, err, stop));
+        return Commands.run(args, environment, out, err, errors -> {
+            List<Object> all = new ArrayList<>(commands(errors, out, err, stop));
+            all.add(new CompletionCommand(errors, out, commands(errors, out, err, stop)));
+            return all;
+        });
     }
 
     /** The commands of this module. */

@@ -1,70 +1,85 @@
 package dev.rafthttp.kvstore;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.CompletionCommand;
-import dev.rafthttp.cli.options.Shutdown;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.demo.DemoCommand;
-import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.node.NodeCommand;
-import dev.rafthttp.spi.TransportListener;
 import java.io.PrintStream;
-import java.util.ArrayList;
-import java.util.List;
+import java.io.PrintWriter;
+import java.nio.charset.Charset;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
 
-/** Runs {@code rafthttp demo} and {@code node}; also {@code completion}, because only this module sees all commands. */
+/** The command line: {@code kvstore demo} and {@code kvstore node}. */
+@Command(
+        name = "kvstore",
+        description = "A replicated key-value store on MicroRaft and rafthttp.",
+        footer = "%nOptions can also be set in the environment: RAFTHTTP_DATA_DIR for --data-dir, and so on.",
+        scope = ScopeType.INHERIT,
+        showDefaultValues = true,
+        usageHelpWidth = 120)
 public final class Main {
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 15;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            scope = ScopeType.INHERIT,
+            description = "Show this help.")
+    boolean help;
 
     private Main() {}
 
     public static void main(String[] args) {
+        // Not logback.xml, which would also configure every program that has this jar on its class path.
+        System.getProperties().putIfAbsent("logback.configurationFile", "kvstore-logback.xml");
         StopSignal stop = new StopSignal();
         CompletableFuture<Integer> status = new CompletableFuture<>();
-        Shutdown.onSignal(stop::raise, status);
-        status.complete(run(args, Main::overHttp, System.getenv(), System.out, System.err, stop));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> shutDown(stop, status), "shutdown"));
+        status.complete(run(args, System.getenv(), System.out, System.err, stop));
         System.exit(status.join());
     }
 
-    /** Runs a command line until it ends. Returns the exit status. */
-    static int run(
-            String[] args,
-            TransportFactory transports,
-            Map<String, String> environment,
-            PrintStream out,
-            PrintStream err,
-            StopSignal stop) {
-        return Commands.run(
-                args,
-                environment,
-                out,
-                err,
-                errors -> List.of(
-                        new DemoCommand(transports, errors, out, stop),
-                        new NodeCommand(errors, stop),
-                        new CompletionCommand(errors, out, allCommands(transports, errors, out, err, stop))));
+    /** Exits with the command's status. After a signal, the JVM alone would exit with 128 plus its number. */
+    private static void shutDown(StopSignal stop, CompletableFuture<Integer> status) {
+        stop.raise();
+        status.completeOnTimeout(ExitCode.SOFTWARE, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        Runtime.getRuntime().halt(status.join());
     }
 
-    /** The commands of both modules, to read their options. */
-    static List<Object> allCommands(
-            TransportFactory transports, ValidationErrors errors, PrintStream out, PrintStream err, StopSignal stop) {
-        List<Object> all = new ArrayList<>(dev.rafthttp.cli.Main.commands(errors, out, err, new CountDownLatch(0)));
-        all.addAll(List.of(new DemoCommand(transports, errors, out, stop), new NodeCommand(errors, stop)));
-        return all;
+    /** Runs a command until it ends, and returns its exit status. */
+    static int run(String[] args, Map<String, String> environment, PrintStream out, PrintStream err, StopSignal stop) {
+        return new CommandLine(new Main())
+                .addSubcommand(new DemoCommand(out, stop))
+                .addSubcommand(new NodeCommand(stop))
+                .setOut(new PrintWriter(out, true, Charset.defaultCharset()))
+                .setErr(new PrintWriter(err, true, Charset.defaultCharset()))
+                .setDefaultValueProvider(
+                        argument -> argument instanceof OptionSpec option ? environment.get(variable(option)) : null)
+                .setParameterExceptionHandler((invalid, ignored) -> {
+                    String command = invalid.getCommandLine().getCommandSpec().qualifiedName();
+                    err.println(command + ": " + invalid.getMessage() + " (see " + command + " --help)");
+                    return ExitCode.USAGE;
+                })
+                .setExecutionExceptionHandler((failure, command, ignored) -> {
+                    if (!(failure instanceof FatalException fatal)) {
+                        throw failure;
+                    }
+                    err.println(command.getCommandSpec().qualifiedName() + ": " + fatal.getMessage());
+                    return fatal.exitStatus();
+                })
+                .execute(args);
     }
 
-    private static RaftTransport overHttp(
-            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, int port) {
-        return ListeningTransport.builder(config, callback)
-                .listeners(listeners)
-                .listen("127.0.0.1", port)
-                .build();
+    private static String variable(OptionSpec option) {
+        return "RAFTHTTP_" + option.longestName().substring(2).replace('-', '_').toUpperCase(Locale.ROOT);
     }
 }

@@ -29,7 +29,7 @@ enum ShippedModule {
     RELAY("apps/relay", ADMIN),
     JUNIT("apps/junit", RELAY),
     CLI("apps/cli", SIDECAR, RELAY),
-    KVSTORE("examples/kvstore", CLI, MICRORAFT);
+    KVSTORE("examples/kvstore", MICRORAFT, SIDECAR_CLIENT);
 
     /** The main classes of all of them. */
     static final JavaClasses CLASSES = new ClassFileImporter()

@@ -248,7 +248,7 @@ async function refresh() {
     snapshots.clear();
   }
   cluster = clusterOf(status);
-  const self = { sidecar: `Sidecar of ${cluster.nameOf(cluster.self)}`, relay: "Relay", process: "Members of one process" }[cluster.form];
+  const self = { sidecar: `Sidecar of ${cluster.nameOf(cluster.self)}`, relay: "Relay" }[cluster.form];
   write($("who"), `${self} · cluster ${status.cluster}`);
 }
 

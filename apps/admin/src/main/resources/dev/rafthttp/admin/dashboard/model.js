@@ -110,19 +110,9 @@ function ofRelay(status) {
   };
 }
 
-/** Members that all run in the process that served the dashboard. */
-function ofProcess(status) {
-  return {
-    form: "process",
-    self: null,
-    names: new Map(status.transports.map(({ member }) => [member, `member ${member}`])),
-    links: status.transports.flatMap(({ member, peers }) => peers.map((peer) => link(member, peer, null))),
-  };
-}
-
 /** The cluster of a status document: its members and links, each with a state in one word. */
 export function clusterOf(status) {
-  const cluster = status.proxies ? ofRelay(status) : status.transports ? ofProcess(status) : ofSidecar(status);
+  const cluster = status.proxies ? ofRelay(status) : ofSidecar(status);
   cluster.raft = status.raft;
   cluster.nameOf = (id) => cluster.names.get(id) || id;
   // Shorter IDs cannot be told from words and numbers.

@@ -8,7 +8,6 @@ import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvServer;
 import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.kvstore.kv.Replica;
-import dev.rafthttp.kvstore.kv.TransportFactory;
 import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
 import java.io.PrintStream;
@@ -29,24 +28,22 @@ final class Demo {
     private static final double KILL_AFTER = 0.3;
 
     private final DemoOptions options;
-    private final TransportFactory transports;
     private final PrintStream out;
     private final StopSignal stop;
-    private final Duration patience;
+    private final Duration timeout;
     private final WriteStats stats = new WriteStats();
 
     /**
      * @param out receives the progress and the summary
      * @param stop ends the run early
-     * @param patience how long to wait for a leader, for a snapshot and for equal replicas. If one of them takes
+     * @param timeout how long to wait for a leader, for a snapshot and for equal replicas. If one of them takes
      *     longer, the run has failed
      */
-    Demo(DemoOptions options, TransportFactory transports, PrintStream out, StopSignal stop, Duration patience) {
+    Demo(DemoOptions options, PrintStream out, StopSignal stop, Duration timeout) {
         this.options = options;
-        this.transports = transports;
         this.out = out;
         this.stop = stop;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     /**
@@ -61,7 +58,7 @@ final class Demo {
             thread.setDaemon(true);
             return thread;
         });
-        try (KvCluster cluster = new KvCluster(options.members(), transports, options.seed(), options.keep())) {
+        try (KvCluster cluster = new KvCluster(options.members(), options.seed(), options.keep())) {
             return run(cluster, timer);
         } catch (StoppedException stopped) {
             out.println("stopped before the replicas were compared");
@@ -81,7 +78,6 @@ final class Demo {
         cluster.kvUrls()
                 .forEach(
                         (id, url) -> out.println("keys of member " + id + " at " + url + KvServer.KEYS_PATH + "{key}"));
-        cluster.dashboardUrl().ifPresent(url -> out.println("dashboard of all members at " + url + "/"));
         out.println(options.writers() + " writers, " + options.duration().toSeconds() + " s, seed " + options.seed());
         leader(cluster);
 
@@ -95,7 +91,7 @@ final class Demo {
         Duration failoverPause = failOver(cluster, progress);
         stop.awaitTime(start + options.duration().toNanos());
         load.stop();
-        stop.await(load::isDone, patience);
+        stop.await(load::isDone, timeout);
         Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
         progress.stop();
 
@@ -141,7 +137,7 @@ final class Demo {
     private Summary summarize(KvCluster cluster, WriteLoad load, Duration elapsed, Duration failoverPause)
             throws StoppedException {
         List<String> problems = new ArrayList<>(load.failures());
-        stop.await(() -> isLevel(cluster), patience);
+        stop.await(() -> isLevel(cluster), timeout);
         List<Replica> replicas = cluster.running().stream().map(KvNode::replica).toList();
         problems.addAll(Replica.differences(replicas));
         problems.addAll(stats.violations());
@@ -177,8 +173,8 @@ final class Demo {
     }
 
     private void await(String otherwise, BooleanSupplier condition) throws StoppedException, StandstillException {
-        if (!stop.await(condition, patience)) {
-            throw new StandstillException(otherwise + " within " + patience.toSeconds() + " s");
+        if (!stop.await(condition, timeout)) {
+            throw new StandstillException(otherwise + " within " + timeout.toSeconds() + " s");
         }
     }
 

@@ -1,105 +1,60 @@
 package dev.rafthttp.kvstore.demo;
 
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.Examples;
-import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.kvstore.kv.TransportFactory;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code rafthttp demo}: runs a cluster in one process, and kills its leader. */
+/** {@code kvstore demo}: runs a cluster in one process, and kills its leader. */
 @Command(
         name = "demo",
-        description =
-                "Runs the members of a replicated key-value store in one process, over loopback HTTP. Clients write,"
-                        + " the leader is killed and comes back, and at the end the replicas are compared.",
+        description = "Run a cluster in one process, kill its leader under load, and compare the replicas.",
+        exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
-            "0:the replicas are equal and hold every acknowledged write",
-            "1:the replicas differ, an acknowledged write is missing, or the store stood still",
-            Commands.EXIT_2
+            "0:The replicas are equal and contain every acknowledged write.",
+            "1:The replicas differ, an acknowledged write is missing, or the cluster made no progress.",
+            "2:An option is invalid."
         })
-@Examples("""
-        rafthttp demo
-        rafthttp demo --members 5 --keep
-        """)
 public final class DemoCommand implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The transport and Raft. They would log every step of a failover. */
-    private static final List<String> SILENT = List.of("dev.rafthttp", "io.microraft");
-
-    private static final List<String> OTHERS = List.of("dev.rafthttp.kvstore", "dev.rafthttp.microraft");
-
-    private final TransportFactory transports;
-    private final ValidationErrors errors;
     private final PrintStream out;
     private final StopSignal stop;
 
     @Spec
     private CommandSpec spec;
 
-    @Mixin
-    private LogOptions log;
+    @Option(names = "--members", paramLabel = "N", description = "Number of members, 3 to 9.")
+    private int members = 3;
 
-    @Option(
-            names = "--members",
-            paramLabel = "N",
-            defaultValue = "3",
-            description = "members, 3 to 9 (default ${DEFAULT-VALUE})")
-    private int members;
+    @Option(names = "--seconds", paramLabel = "N", description = "Duration of the write load, 1 to 3600.")
+    private int seconds = 10;
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "N",
-            defaultValue = "10",
-            description = "how long to write, 1 to 3600 (default ${DEFAULT-VALUE})")
-    private int seconds;
+    @Option(names = "--writers", paramLabel = "N", description = "Number of concurrent writers, 1 to 4096.")
+    private int writers = 64;
 
-    @Option(
-            names = "--writers",
-            paramLabel = "N",
-            defaultValue = "64",
-            description = "clients, each with one write at a time, 1 to 4096 (default ${DEFAULT-VALUE})")
-    private int writers;
-
-    @Option(
-            names = "--keep",
-            description = "keep the members running until Ctrl-C; each of them serves PUT and GET /kv/{key}, and a web"
-                    + " dashboard shows them")
+    @Option(names = "--keep", description = "Keep the members running until Ctrl-C, and serve PUT and GET /kv/{key}.")
     private boolean keep;
 
-    @Option(
-            names = "--seed",
-            paramLabel = "N",
-            description = "repeat the random choices of the run that printed this seed (default: a new seed each time)")
-    private Long seed;
+    @Option(names = "--seed", paramLabel = "N", description = "Random seed, to repeat a run.")
+    private @Nullable Long seed;
 
-    /** @param errors the errors in the options that were found so far */
-    public DemoCommand(TransportFactory transports, ValidationErrors errors, PrintStream out, StopSignal stop) {
-        this.transports = transports;
-        this.errors = errors;
+    public DemoCommand(PrintStream out, StopSignal stop) {
         this.out = out;
         this.stop = stop;
     }
 
     @Override
     public Integer call() {
-        Logs logs = log.check(errors);
-        errors.throwIfAny();
-        logs.apply(new LogNames(), SILENT, OTHERS);
-        return new Demo(options(), transports, out, stop, PATIENCE).run();
+        // Read by kvstore-logback.xml when the first logger is created.
+        System.setProperty("kvstore.log.level", "error");
+        return new Demo(options(), out, stop, TIMEOUT).run();
     }
 
     private DemoOptions options() {

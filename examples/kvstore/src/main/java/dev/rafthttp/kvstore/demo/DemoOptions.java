@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.demo;
 import java.time.Duration;
 
 /**
- * The checked options of {@code rafthttp demo}.
+ * The checked options of {@code kvstore demo}.
  *
  * @param members how many members, 3 to 9. Fewer members could not continue without their leader
  * @param duration how long to write, 1 second to 1 hour. A run takes longer if the killed member needs longer to come

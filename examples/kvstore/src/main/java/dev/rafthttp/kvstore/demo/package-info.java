@@ -1,4 +1,4 @@
-/** {@code rafthttp demo}: a cluster in one process, whose leader is killed and comes back. */
+/** {@code kvstore demo}: a cluster in one process, whose leader is killed and comes back. */
 @NullMarked
 package dev.rafthttp.kvstore.demo;
 

@@ -3,13 +3,13 @@ package dev.rafthttp.kvstore.kv;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
-import dev.rafthttp.admin.config.LoopbackUrls;
-import dev.rafthttp.admin.dashboard.ClusterDashboard;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
+import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.model.impl.DefaultRaftModelFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.util.Collection;
 import java.util.Collections;
@@ -17,12 +17,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 
 /**
@@ -35,33 +35,52 @@ public final class KvCluster implements AutoCloseable {
     /** Any ID except 0 would do, because there is no other cluster. */
     private static final ClusterId CLUSTER = new ClusterId(0xdeb0);
 
+    // Below the ephemeral range, where an outgoing connection could take the port of a member that is down.
+    private static final int MIN_PORT = 8_200;
+    private static final int MAX_PORT = 12_000;
+
     private final RaftGroup group;
     private final SortedMap<MemberId, URI> peerUrls;
-    private final TransportFactory transports;
     private final Random random;
     private final Map<MemberId, MemberDisk> disks = new HashMap<>();
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
-    private final Optional<ClusterDashboard> dashboard;
     private int installsOfTheKilled;
 
     /**
      * @param size how many members. Their names are 1, 2, 3…
      * @param seed the seed of the random election timeouts
-     * @param serving whether each member also serves its keys over HTTP, and a dashboard shows all members
+     * @param serving whether each member also serves its keys over HTTP
      */
-    public KvCluster(int size, TransportFactory transports, long seed, boolean serving) {
+    public KvCluster(int size, long seed, boolean serving) {
         List<MemberId> members =
                 LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList();
-        List<URI> free = LoopbackUrls.free(2 * size + 1);
+        List<URI> free = freeUrls(2 * size);
         this.group = RaftGroup.of(CLUSTER, members);
         this.peerUrls = urls(members, free.subList(0, size));
         this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
-        this.dashboard = serving ? Optional.of(new ClusterDashboard(free.get(2 * size), CLUSTER)) : Optional.empty();
-        this.transports = transports;
         this.random = new Random(seed);
         members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
+    }
+
+    private static List<URI> freeUrls(int count) {
+        return ThreadLocalRandom.current()
+                .ints(MIN_PORT, MAX_PORT)
+                .limit(MAX_PORT - MIN_PORT)
+                .distinct()
+                .filter(KvCluster::isFree)
+                .limit(count)
+                .mapToObj(port -> URI.create("http://127.0.0.1:" + port))
+                .toList();
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException inUse) {
+            return false;
+        }
     }
 
     private static SortedMap<MemberId, URI> urls(List<MemberId> members, List<URI> free) {
@@ -82,14 +101,8 @@ public final class KvCluster implements AutoCloseable {
         return Collections.unmodifiableSortedMap(kvUrls);
     }
 
-    /** The URL of the dashboard that shows the members, if there is one. */
-    public Optional<URI> dashboardUrl() {
-        return dashboard.map(ClusterDashboard::url);
-    }
-
     /** Starts every member. */
     public void start() {
-        dashboard.ifPresent(ClusterDashboard::start);
         group.members().forEach(this::startMember);
     }
 
@@ -134,7 +147,6 @@ public final class KvCluster implements AutoCloseable {
         running.values().forEach(KvNode::close);
         running.keySet().forEach(this::stopServing);
         running.clear();
-        dashboard.ifPresent(ClusterDashboard::close);
     }
 
     private KvNode startMember(MemberId id) {
@@ -158,14 +170,15 @@ public final class KvCluster implements AutoCloseable {
     }
 
     private PeerLink link(MemberId id, RaftCallback callback) {
-        SortedMap<MemberId, URI> others = new TreeMap<>(peerUrls);
-        URI own = Objects.requireNonNull(others.remove(id));
-        TransportConfig config =
-                TransportConfig.builder(id, CLUSTER).peerUrls(List.of(own)).build();
-        RaftTransport transport = transports.create(
-                config, callback, dashboard.map(shown -> shown.listeners(id)).orElse(List.of()), own.getPort());
-        dashboard.ifPresent(shown -> shown.show(id, transport));
-        return new TransportLink(transport, others, message -> dashboard.ifPresent(shown -> shown.sent(message)));
+        JettyRaftTransport.Builder transport = JettyRaftTransport.builder(id, CLUSTER);
+        peerUrls.forEach((member, url) -> {
+            if (member.equals(id)) {
+                transport.listen(url.getHost(), url.getPort());
+            } else {
+                transport.peer(member, url.toString());
+            }
+        });
+        return new TransportLink(transport.build(callback));
     }
 
     private void stopServing(MemberId id) {

@@ -9,6 +9,7 @@ import io.microraft.exception.IndeterminateStateException;
 import io.microraft.exception.NotLeaderException;
 import io.microraft.exception.RaftException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -24,6 +26,7 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +64,7 @@ final class KvHandler extends Handler.Abstract {
                 respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is allowed without a key");
             }
         } else if (HttpMethod.PUT.is(request.getMethod())) {
-            ValueBody.read(request, response, callback, value -> put(key, value, request, response, callback));
+            put(key, request, response, callback);
         } else if (HttpMethod.GET.is(request.getMethod())) {
             get(key, response, callback);
         } else {
@@ -71,15 +74,19 @@ final class KvHandler extends Handler.Abstract {
         return true;
     }
 
-    private void put(String key, ByteString value, Request request, Response response, Callback callback) {
-        node.put(key, value).orTimeout(COMMIT_TIMEOUT_SECONDS, TimeUnit.SECONDS).whenComplete((replaced, failure) -> {
-            if (failure == null) {
-                response.setStatus(HttpStatus.NO_CONTENT_204);
-                callback.succeeded();
-            } else {
-                fail(request, response, callback, failure);
-            }
-        });
+    private void put(String key, Request request, Response response, Callback callback) {
+        Promise.Completable<ByteBuffer> body = new Promise.Completable<>();
+        Content.Source.asByteBuffer(request, body);
+        body.thenCompose(value ->
+                        node.put(key, ByteString.copyFrom(value)).orTimeout(COMMIT_TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                .whenComplete((replaced, failure) -> {
+                    if (failure == null) {
+                        response.setStatus(HttpStatus.NO_CONTENT_204);
+                        callback.succeeded();
+                    } else {
+                        fail(request, response, callback, failure);
+                    }
+                });
     }
 
     private void get(String key, Response response, Callback callback) {
@@ -105,7 +112,9 @@ final class KvHandler extends Handler.Abstract {
 
     private void fail(Request request, Response response, Callback callback, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        if (cause instanceof NotLeaderException notLeader) {
+        if (cause instanceof HttpException) {
+            Response.writeError(request, response, callback, cause);
+        } else if (cause instanceof NotLeaderException notLeader) {
             redirect(request, response, callback, notLeader.getLeader());
         } else if (cause instanceof IndeterminateStateException || cause instanceof TimeoutException) {
             respond(

@@ -126,7 +126,7 @@ public final class KvNode implements KvStore, AutoCloseable {
         try {
             return disk.restore();
         } catch (IOException unreadable) {
-            throw new UncheckedIOException("the member's disk cannot be read", unreadable);
+            throw new UncheckedIOException("the member's disk cannot be read: " + unreadable.getMessage(), unreadable);
         }
     }
 

@@ -1,16 +1,14 @@
 package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.internal.server.connector.PeerConnectors;
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.kvstore.command.FatalException;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Map;
 import org.eclipse.jetty.server.Handler;
-import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.handler.SizeLimitHandler;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** Serves one member's keys and state over HTTP on a port of its own, apart from the peers' traffic. */
@@ -41,32 +39,33 @@ public final class KvServer implements AutoCloseable {
         threads.setName("kv-" + member);
         threads.setDaemon(true);
         server = new Server(threads);
-        connector = PeerConnectors.newConnector(server, new HttpConnectionFactory());
-        UrlHost host = UrlHost.of(url);
-        connector.setHost(host.name());
-        connector.setPort(host.port());
+        connector = new ServerConnector(server, 1, 1);
+        connector.setHost(url.getHost());
+        connector.setPort(url.getPort());
         server.addConnector(connector);
-        server.setHandler(new Handler.Sequence(new KvHandler(node, kvUrls), new StateHandler(node, name)));
+        SizeLimitHandler limit = new SizeLimitHandler(MAX_VALUE_BYTES, -1);
+        limit.setHandler(new Handler.Sequence(new KvHandler(node, kvUrls), new StateHandler(node, name)));
+        server.setHandler(limit);
     }
 
     /**
      * Binds the port, without handling requests.
      *
-     * @throws CannotRunException if the port cannot be bound
+     * @throws FatalException if the port cannot be bound
      */
     public void bind() {
         try {
             connector.open();
         } catch (IOException taken) {
             Throwable reason = taken.getCause() == null ? taken : taken.getCause();
-            throw new CannotRunException("cannot serve keys at " + url + ": " + reason.getMessage(), taken);
+            throw new FatalException("cannot serve keys at " + url + ": " + reason.getMessage(), taken);
         }
     }
 
     /**
      * Begins to handle requests. Binds the port, unless that has been done.
      *
-     * @throws CannotRunException if the port cannot be bound
+     * @throws FatalException if the port cannot be bound
      */
     public void start() {
         bind();
@@ -82,7 +81,7 @@ public final class KvServer implements AutoCloseable {
         try {
             server.stop();
             // Jetty does not close a connector that was bound and never started.
-            PeerConnectors.release(connector);
+            connector.close();
         } catch (Exception failure) {
             throw new IllegalStateException("member " + member + " cannot stop serving its keys", failure);
         }

@@ -1,56 +1,155 @@
 package dev.rafthttp.kvstore.node;
 
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.Examples;
-import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
-/** {@code rafthttp node}: runs one member in a process of its own. */
+/** {@code kvstore node}: runs one member in a process of its own. */
 @Command(
         name = "node",
-        description = "Runs one member of a replicated key-value store, which reaches its peers through its sidecar.",
+        description = "Run one member, which reaches its peers through a sidecar.",
+        exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
-            Commands.EXIT_0,
-            "1:the member cannot run: the sidecar belongs to another member, or the disk or port cannot be used",
-            Commands.EXIT_2,
-            "3:the member was removed from the cluster: do not start it again"
+            "0:Clean shutdown.",
+            "1:The sidecar belongs to another member, or the data directory or port cannot be used.",
+            "2:An option is invalid.",
+            "3:The member was removed from the cluster. Do not restart it."
         })
-@Examples("""
-        rafthttp node --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390 \\
-            --node http://127.0.0.1:2381 --data-dir a --listen-kv http://127.0.0.1:8001 \\
-            --kv-urls a=http://127.0.0.1:8001,b=http://127.0.0.1:8002
-        """)
 public final class NodeCommand implements Callable<Integer> {
-    private final ValidationErrors errors;
     private final StopSignal stop;
 
-    @Mixin
-    private NodeFlags flags;
+    @Spec
+    private CommandSpec spec;
 
-    /** @param errors the errors in the options that were found so far */
-    public NodeCommand(ValidationErrors errors, StopSignal stop) {
-        this.errors = errors;
+    @Option(names = "--name", paramLabel = "NAME", required = true, description = "Name of this member.")
+    private String name;
+
+    @Option(
+            names = "--initial-cluster",
+            paramLabel = "NAME=URL",
+            split = ",",
+            required = true,
+            description = "Peer URLs of all members. Must match the sidecar's.")
+    private List<String> initialCluster;
+
+    @Option(
+            names = "--initial-cluster-token",
+            paramLabel = "TOKEN",
+            description = "Cluster token. Must match the sidecar's.")
+    private String clusterToken = "etcd-cluster";
+
+    @Option(names = "--node", paramLabel = "URL", description = "The sidecar's --listen-node.")
+    private URI sidecar = URI.create("http://127.0.0.1:2381");
+
+    @Option(names = "--node-token-file", paramLabel = "FILE", description = "File with the sidecar's bearer token.")
+    private @Nullable Path tokenFile;
+
+    @Option(
+            names = "--node-trusted-ca-file",
+            paramLabel = "FILE",
+            description = "CA certificates that verify the sidecar. Default: the JVM's.")
+    private @Nullable Path trustedCaFile;
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "Directory for the log and snapshots. Default: MEMBER-ID.rafthttp/data.")
+    private @Nullable Path dataDir;
+
+    @Option(names = "--listen-kv", paramLabel = "URL", description = "URL to listen on for client traffic.")
+    private URI listenKv = URI.create("http://127.0.0.1:8080");
+
+    @Option(
+            names = "--kv-urls",
+            paramLabel = "NAME=URL",
+            split = ",",
+            required = true,
+            description = "Client URLs of all members. Followers redirect writes to the leader's.")
+    private Map<String, URI> kvUrls;
+
+    public NodeCommand(StopSignal stop) {
         this.stop = stop;
     }
 
     @Override
     public Integer call() {
-        Logs logs = flags.log.check(errors);
-        LogNames names = new LogNames();
-        NodeOptions options = new NodeChecks(flags, errors, names).conclude();
-        logs.apply(names);
-        try (NodeProcess process = new NodeProcess(options, stop)) {
+        try (NodeProcess process = new NodeProcess(options(), stop)) {
             process.start();
             stop.await();
-            process.failure().ifPresent(why -> {
-                throw why;
+            process.failure().ifPresent(failure -> {
+                throw failure;
             });
             return 0;
         }
+    }
+
+    NodeOptions options() {
+        Map<String, MemberId> ids = memberIds();
+        MemberId self = ids.get(name);
+        if (self == null) {
+            throw invalid("--name is " + name + ", expected one of " + ids.keySet());
+        }
+        if (!kvUrls.keySet().equals(ids.keySet())) {
+            throw invalid("--kv-urls names " + kvUrls.keySet() + ", expected " + ids.keySet());
+        }
+        if (!"http".equals(listenKv.getScheme()) || listenKv.getPort() < 0) {
+            throw invalid("--listen-kv is " + listenKv + ", expected http://HOST:PORT");
+        }
+        Map<MemberId, URI> kvUrlsById = new HashMap<>();
+        ids.forEach((each, id) -> kvUrlsById.put(id, kvUrls.get(each)));
+        return new NodeOptions(
+                name,
+                self,
+                RaftGroup.of(ClusterIdentity.clusterId(ids.values()), ids.values()),
+                sidecar,
+                Optional.ofNullable(tokenFile),
+                Optional.ofNullable(trustedCaFile),
+                Objects.requireNonNullElse(dataDir, Path.of(self + ".rafthttp", "data")),
+                listenKv,
+                kvUrlsById);
+    }
+
+    /** Derives the IDs as etcd and the sidecar do. A name may have several URLs. */
+    private Map<String, MemberId> memberIds() {
+        Map<String, List<URI>> urls = new LinkedHashMap<>();
+        Map<String, MemberId> ids = new LinkedHashMap<>();
+        try {
+            for (String member : initialCluster) {
+                String[] nameAndUrl = member.split("=", 2);
+                if (nameAndUrl.length < 2) {
+                    throw invalid("--initial-cluster contains " + member + ", expected NAME=URL");
+                }
+                urls.computeIfAbsent(nameAndUrl[0], any -> new ArrayList<>()).add(URI.create(nameAndUrl[1]));
+            }
+            urls.forEach((each, peerUrls) -> ids.put(each, ClusterIdentity.memberId(peerUrls, clusterToken)));
+        } catch (IllegalArgumentException e) {
+            throw invalid("--initial-cluster: " + e.getMessage());
+        }
+        if (Set.copyOf(ids.values()).size() < ids.size()) {
+            throw invalid("--initial-cluster gives two members the same URLs: " + urls);
+        }
+        return ids;
+    }
+
+    private ParameterException invalid(String message) {
+        return new ParameterException(spec.commandLine(), message);
     }
 }

@@ -2,9 +2,7 @@ package dev.rafthttp.kvstore.node;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Folders;
-import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvOperations;
@@ -13,8 +11,6 @@ import dev.rafthttp.kvstore.kv.PeerLink;
 import dev.rafthttp.kvstore.store.SqliteDisk;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.WrongSidecarException;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
-import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -32,56 +28,45 @@ import org.slf4j.LoggerFactory;
 final class NodeProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeProcess.class);
 
+    static final int EXIT_REMOVED = 3;
+
     private final NodeOptions options;
     private final StopSignal stop;
-    private final AtomicReference<@Nullable CannotRunException> failure = new AtomicReference<>();
-    private final Folders folders;
+    private final AtomicReference<@Nullable FatalException> failure = new AtomicReference<>();
     private final SqliteDisk disk;
     private final KvNode node;
     private final KvServer server;
 
     /**
-     * Locks the disk's directory and opens the disk. Does not start anything.
+     * Opens and locks the disk. Does not start anything.
      *
      * @param stop raised when the member cannot continue
-     * @throws CannotRunException if another process uses the directory, or if the disk cannot be used
+     * @throws FatalException if another process uses the directory, or if the disk cannot be used
      */
     NodeProcess(NodeOptions options, StopSignal stop) {
         this.options = options;
         this.stop = stop;
-        RaftModelFactory models = new DefaultRaftModelFactory();
-        folders = new Folders("the node of member " + options.member());
-        disk = disk(models);
+        disk = SqliteDisk.open(
+                options.dataDir(),
+                options.group().id(),
+                options.member(),
+                new DefaultRaftModelFactory(),
+                new KvOperations(),
+                this::fail);
         try {
             node = new KvNode(options.group(), options.member(), disk, this::link, this::removed, new SecureRandom());
-        } catch (UncheckedIOException unreadable) {
+        } catch (UncheckedIOException | IllegalArgumentException e) {
             disk.close();
-            folders.close();
-            throw new CannotRunException(String.valueOf(unreadable.getCause()), unreadable);
+            throw new FatalException(String.valueOf(e.getMessage()), e);
         }
         server = new KvServer(node, options.name(), options.listenKv(), options.kvUrls());
-    }
-
-    private SqliteDisk disk(RaftModelFactory models) {
-        try {
-            return SqliteDisk.open(
-                    folders.take(NodeFlags.DATA_DIR, options.dataDir()),
-                    options.group().id(),
-                    options.member(),
-                    models,
-                    new KvOperations(),
-                    this::cannotGoOn);
-        } catch (CannotRunException e) {
-            folders.close();
-            throw e;
-        }
     }
 
     /**
      * Starts the member. Its sidecar may start later. The port for the keys is bound first. If another process has it,
      * that is mostly the same member, and this process must not take the sidecar away from it.
      *
-     * @throws CannotRunException if the keys cannot be served
+     * @throws FatalException if the keys cannot be served
      */
     void start() {
         server.bind();
@@ -99,7 +84,7 @@ final class NodeProcess implements AutoCloseable {
     }
 
     /** Why the member cannot continue; empty if it can. */
-    Optional<CannotRunException> failure() {
+    Optional<FatalException> failure() {
         return Optional.ofNullable(failure.get());
     }
 
@@ -111,23 +96,22 @@ final class NodeProcess implements AutoCloseable {
         SidecarClient.Builder client = SidecarClient.builder(
                         options.sidecar(), options.member(), options.group().id(), callback)
                 .refused(this::refused);
-        options.token().ifPresent(client::token);
-        options.trusted().map(TrustedCa::file).ifPresent(client::trusting);
+        options.tokenFile().ifPresent(client::tokenFile);
+        options.trustedCaFile().ifPresent(client::trusting);
         return new SidecarLink(client.build());
     }
 
     private void refused(WrongSidecarException wrong) {
-        cannotGoOn(new CannotRunException(
-                wrong.getMessage() + "; are " + MemberOptions.NAME + ", " + MemberOptions.INITIAL_CLUSTER + " and "
-                        + MemberOptions.TOKEN + " the sidecar's?",
+        fail(new FatalException(
+                wrong.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the sidecar's",
                 wrong));
     }
 
     private void removed(RemovedMemberException why) {
-        cannotGoOn(new RemovedFromClusterException(options.member(), why));
+        fail(new FatalException("member " + options.member() + " was removed from its cluster: " + why.getMessage(), why, EXIT_REMOVED));
     }
 
-    private void cannotGoOn(CannotRunException why) {
+    private void fail(FatalException why) {
         failure.compareAndSet(null, why);
         stop.raise();
     }
@@ -137,6 +121,5 @@ final class NodeProcess implements AutoCloseable {
         server.close();
         node.close();
         disk.close();
-        folders.close();
     }
 }

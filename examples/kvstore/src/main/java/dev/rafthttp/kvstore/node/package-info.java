@@ -1,4 +1,4 @@
-/** {@code rafthttp node}: one member in a process of its own, behind its sidecar. */
+/** {@code kvstore node}: one member in a process of its own, behind its sidecar. */
 @NullMarked
 package dev.rafthttp.kvstore.node;
 

@@ -2,7 +2,7 @@ package dev.rafthttp.kvstore.store;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.log.LogEntry;
@@ -28,11 +28,11 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
     private final SqliteFile file;
     private final DiskFormat format;
     private final RaftModelFactory models;
-    private final Consumer<CannotRunException> failed;
+    private final Consumer<FatalException> failed;
     private boolean isBroken;
 
     private SqliteDisk(
-            SqliteFile file, DiskFormat format, RaftModelFactory models, Consumer<CannotRunException> failed) {
+            SqliteFile file, DiskFormat format, RaftModelFactory models, Consumer<FatalException> failed) {
         this.file = file;
         this.format = format;
         this.models = models;
@@ -42,23 +42,23 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
     /**
      * Opens a member's disk, or creates a new one.
      *
-     * @param folder created if it does not exist
+     * @param directory created if it does not exist
      * @param operations converts the content of log entries and snapshots
      * @param failed called when the disk fails for the first time, on the thread that writes
-     * @throws CannotRunException if the folder cannot be written, is in use, or belongs to another member
+     * @throws FatalException if the directory cannot be written, is in use, or belongs to another member
      */
     public static SqliteDisk open(
-            Path folder,
+            Path directory,
             ClusterId cluster,
             MemberId member,
             RaftModelFactory models,
             OperationCodec operations,
-            Consumer<CannotRunException> failed) {
-        SqliteFile file = SqliteFile.open(folder);
+            Consumer<FatalException> failed) {
+        SqliteFile file = SqliteFile.open(directory);
         try {
             file.claim(cluster, member);
             return new SqliteDisk(file, new DiskFormat(cluster, models, operations), models, failed);
-        } catch (CannotRunException refused) {
+        } catch (FatalException refused) {
             file.close();
             throw refused;
         }
@@ -162,7 +162,7 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
             write.run();
         } catch (SQLException failure) {
             isBroken = true;
-            failed.accept(new CannotRunException(file + " cannot be written: " + failure.getMessage(), failure));
+            failed.accept(new FatalException(file + " cannot be written: " + failure.getMessage(), failure));
             throw new IOException(file + " cannot be written", failure);
         }
     }

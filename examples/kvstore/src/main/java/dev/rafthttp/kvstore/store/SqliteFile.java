@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.store;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.store.proto.DiskOwner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,12 +90,12 @@ final class SqliteFile implements AutoCloseable {
     /**
      * Opens the file in a directory, or creates it.
      *
-     * @throws CannotRunException if it cannot be written, or if another process has it open
+     * @throws FatalException if it cannot be written, or if another process has it open
      */
-    static SqliteFile open(Path folder) {
-        Path path = folder.resolve(NAME);
+    static SqliteFile open(Path directory) {
+        Path path = directory.resolve(NAME);
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
             Connection connection = connect(path);
             try {
                 return new SqliteFile(path, connection);
@@ -104,7 +104,7 @@ final class SqliteFile implements AutoCloseable {
                 throw failure;
             }
         } catch (IOException | SQLException failure) {
-            throw new CannotRunException(
+            throw new FatalException(
                     path + " cannot be used as this member's disk, or another process uses it: " + failure, failure);
         }
     }
@@ -132,7 +132,7 @@ final class SqliteFile implements AutoCloseable {
     /**
      * Writes into a new file to which member it belongs.
      *
-     * @throws CannotRunException if the file belongs to another member
+     * @throws FatalException if the file belongs to another member
      */
     void claim(ClusterId cluster, MemberId member) {
         DiskOwner claimant = DiskOwner.newBuilder()
@@ -148,12 +148,12 @@ final class SqliteFile implements AutoCloseable {
             }
             DiskOwner owner = DiskOwner.parseFrom(stored.get());
             if (!owner.equals(claimant)) {
-                throw new CannotRunException(path + " is the disk of member " + new MemberId(owner.getMember())
+                throw new FatalException(path + " is the disk of member " + new MemberId(owner.getMember())
                         + " in cluster " + new ClusterId(owner.getCluster()) + ": expected member " + member
                         + " in cluster " + cluster);
             }
         } catch (SQLException | InvalidProtocolBufferException failure) {
-            throw new CannotRunException(path + " cannot be used as this member's disk: " + failure, failure);
+            throw new FatalException(path + " cannot be used as this member's disk: " + failure, failure);
         }
     }
 

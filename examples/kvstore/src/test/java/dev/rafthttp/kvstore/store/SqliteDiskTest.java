@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.model.log.LogEntry;
 import io.microraft.persistence.RestoredRaftState;
@@ -24,10 +24,10 @@ class SqliteDiskTest extends MemberDiskTest {
     private static final MemberId ONE = new MemberId(1);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<SqliteDisk> disks = new ArrayList<>();
-    private final List<CannotRunException> failures = new ArrayList<>();
+    private final List<FatalException> failures = new ArrayList<>();
 
     @Override
     MemberDisk newDisk() {
@@ -51,7 +51,7 @@ class SqliteDiskTest extends MemberDiskTest {
     void shouldRestoreWhatWasFlushedWhenTheProcessWasKilled() throws IOException {
         written();
         // What a kill leaves is what is in the files while the disk is open.
-        Path left = Files.createDirectory(folder.resolve("left"));
+        Path left = Files.createDirectory(directory.resolve("left"));
         try (Stream<Path> files = Files.list(data())) {
             for (Path file : files.toList()) {
                 Files.copy(file, left.resolve(file.getFileName()));
@@ -66,7 +66,7 @@ class SqliteDiskTest extends MemberDiskTest {
         disks.get(0).close();
 
         assertThatThrownBy(() -> open(data(), CLUSTER, new MemberId(2)))
-                .isInstanceOf(CannotRunException.class)
+                .isInstanceOf(FatalException.class)
                 .hasMessageContaining(data().toString())
                 .hasMessageContaining("member 1 in cluster abc")
                 .hasMessageContaining("expected member 2 in cluster abc");
@@ -77,27 +77,27 @@ class SqliteDiskTest extends MemberDiskTest {
     @Test
     void shouldRefuseWhenAnotherHasItOpen() {
         assertThatThrownBy(() -> open(data()))
-                .isInstanceOf(CannotRunException.class)
+                .isInstanceOf(FatalException.class)
                 .hasMessageContaining(data().toString())
                 .hasMessageContaining("another process");
     }
 
     @Test
     void shouldNameTheFolderWhenItCannotBeMade() throws IOException {
-        Path file = Files.createFile(folder.resolve("file"));
+        Path file = Files.createFile(directory.resolve("file"));
 
         assertThatThrownBy(() -> open(file.resolve("data")))
-                .isInstanceOf(CannotRunException.class)
+                .isInstanceOf(FatalException.class)
                 .hasMessageContaining(file.resolve("data").toString());
     }
 
     @Test
     void shouldSaySoWhenTheFileIsNoDatabase() throws IOException {
-        Path other = Files.createDirectory(folder.resolve("other"));
+        Path other = Files.createDirectory(directory.resolve("other"));
         Files.writeString(other.resolve("raft.db"), "not a database, and long enough to be read as one".repeat(10));
 
         assertThatThrownBy(() -> open(other))
-                .isInstanceOf(CannotRunException.class)
+                .isInstanceOf(FatalException.class)
                 .hasMessageContaining("not a database");
     }
 
@@ -133,7 +133,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     private Path data() {
-        return folder.resolve("data");
+        return directory.resolve("data");
     }
 
     private SqliteDisk open(Path data) {

@@ -61,13 +61,24 @@ class CheckoutIT {
 
     @Test
     void shouldBuildOnlyOnFirstUseAndAfterAChange() throws IOException {
-        assertThat(rafthttp("demo").output()).startsWith("ran demo\nrafthttp: first use, building");
+        assertThat(rafthttp("sidecar").output()).startsWith("ran sidecar\nrafthttp: first use, building");
         assertThat(rafthttp("relay")).isEqualTo(new Result(0, "ran relay\n", ""));
 
         Files.setLastModifiedTime(
                 home.resolve(LAUNCHER), FileTime.from(Instant.now().plusSeconds(10)));
 
         assertThat(rafthttp("relay").stderr()).contains("the sources have changed");
+    }
+
+    @Test
+    void shouldBuildAndRunTheExampleForTheDemo() throws IOException {
+        maven("""
+                mkdir -p examples/kvstore/bin examples/kvstore/target
+                printf '#!/bin/sh\\necho kvstore "$@"\\n' >examples/kvstore/bin/kvstore
+                chmod +x examples/kvstore/bin/kvstore
+                """);
+
+        assertThat(rafthttp("demo").stdout()).isEqualTo("kvstore demo\n");
     }
 
     @Test
@@ -81,10 +92,8 @@ class CheckoutIT {
     }
 
     @Test
-    void shouldNotBuildForTheUsageOrTheVersion() {
-        assertThat(rafthttp("help").stdout()).contains("usage: rafthttp");
+    void shouldNotBuildForTheVersion() {
         assertThat(rafthttp("version").stdout()).isEqualTo("rafthttp " + Distribution.VERSION + "\n");
-        assertThat(rafthttp("dmeo").stderr()).contains("there is no command 'dmeo'; did you mean demo?");
 
         assertThat(home.resolve("target")).doesNotExist();
     }

@@ -6,8 +6,6 @@ import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Command.Result;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -72,6 +70,7 @@ class DistributionIT {
                             "bin", "lib", "licenses", "systemd", "LICENSE", "README.md", "raft.proto");
         }
         assertThat(home.resolve("bin/rafthttp")).isExecutable();
+        assertThat(home.resolve("lib")).isDirectoryNotContaining("glob:**{kvstore,sqlite,microraft}*");
     }
 
     @Test
@@ -84,7 +83,7 @@ class DistributionIT {
         Result result = rafthttp("help");
 
         assertThat(result.status()).isZero();
-        assertThat(result.stdout()).contains("relay", "decode", "member-id", "demo", "node");
+        assertThat(result.stdout()).contains("relay", "decode", "member-id");
         assertThat(result.stderr()).isEmpty();
     }
 
@@ -105,15 +104,6 @@ class DistributionIT {
 
         assertThat(result.status()).isZero();
         assertThat(result.stdout()).contains("Usage: rafthttp relay", "--targets");
-        assertThat(result.stderr()).isEmpty();
-    }
-
-    @Test
-    void shouldListTheOptionsWhenTheDemoIsAskedForHelp() throws Exception {
-        Result result = rafthttp("demo", "--help");
-
-        assertThat(result.status()).isZero();
-        assertThat(result.stdout()).contains("--members");
         assertThat(result.stderr()).isEmpty();
     }
 
@@ -139,32 +129,11 @@ class DistributionIT {
         String tabs = """
                 source "$0"
                 tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; echo "${COMPREPLY[@]}"; }
-                tab rafthttp dem; tab rafthttp trace est; tab rafthttp relay --listen-up; tab rafthttp help sid
+                tab rafthttp dec; tab rafthttp trace est; tab rafthttp relay --listen-up; tab rafthttp help sid
                 """;
 
         assertThat(Command.of("bash", "-c", tabs, script).run().stdout())
-                .isEqualTo("demo\nestimate\n--listen-uplink\nsidecar\n");
-    }
-
-    /** So far it comes only with the disk's native library, which is unpacked before anything is asked of the disk. */
-    @Test
-    void shouldFindItsDiskAndNoPlaceForTheKeysWhenTheNodesPortIsTaken() throws Exception {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String url = "http://127.0.0.1:" + taken.getLocalPort();
-
-            Result result = rafthttp(
-                    "node",
-                    "--name=a",
-                    "--initial-cluster=a=" + url,
-                    "--node=" + url,
-                    "--data-dir=" + folder.resolve("data"),
-                    "--listen-kv=" + url,
-                    "--kv-urls=a=" + url);
-
-            assertThat(result.status()).isEqualTo(1);
-            assertThat(result.stderr()).contains("rafthttp node: cannot serve keys at " + url);
-            assertThat(folder.resolve("data/raft.db")).isNotEmptyFile();
-        }
+                .isEqualTo("decode\nestimate\n--listen-uplink\nsidecar\n");
     }
 
     @Test

@@ -3,8 +3,7 @@ package dev.rafthttp.kvstore.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** The node keeps the rules for a node behind a sidecar. */
 @Tag("nodes")
@@ -27,7 +27,7 @@ class NodeRulesIT {
 
     /** With what verify-node has printed, which is kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     @Test
     void shouldKeepEachRuleThatShows() throws Exception {
@@ -41,7 +41,7 @@ class NodeRulesIT {
                 "--entries=5200",
                 "--patience=20s");
         try (ChildProcess verification =
-                Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(folder.resolve("report"))) {
+                Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(directory.resolve("report"))) {
             // Closed when it has failed, as its command does.
             try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
                 node.start();
@@ -50,7 +50,7 @@ class NodeRulesIT {
                         .until(() -> node.failure().isPresent()
                                 || !verification.process().isAlive());
 
-                assertThat(node.failure()).containsInstanceOf(RemovedFromClusterException.class);
+                assertThat(node.failure()).map(FatalException::exitStatus).contains(NodeProcess.EXIT_REMOVED);
             }
             assertThat(verification.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
@@ -66,14 +66,14 @@ class NodeRulesIT {
     }
 
     private NodeOptions options(String cluster, List<URI> urls) {
-        NodeFlags flags = new NodeFlags();
-        flags.member.name = "a";
-        flags.member.initialCluster = cluster;
-        flags.member.token = "etcd-cluster";
-        flags.sidecar = urls.get(3).toString();
-        flags.dataDir = folder.resolve("data").toString();
-        flags.listenKv = urls.get(4).toString();
-        flags.kvUrls = cluster;
-        return new NodeChecks(flags, new ValidationErrors(), new LogNames()).conclude();
+        return CommandLine.populateCommand(
+                        new NodeCommand(new StopSignal()),
+                        "--name=a",
+                        "--initial-cluster=" + cluster,
+                        "--node=" + urls.get(3),
+                        "--data-dir=" + directory.resolve("data"),
+                        "--listen-kv=" + urls.get(4),
+                        "--kv-urls=" + cluster)
+                .options();
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KvServerIT {
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
-    private final KvCluster cluster = new KvCluster(3, new MemoryNetwork(), 1, true);
+    private final KvCluster cluster = new KvCluster(3, 1, true);
     private final HttpClient client = HttpClient.newHttpClient();
 
     @BeforeEach
@@ -203,7 +203,7 @@ class KvServerIT {
 
             assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 413 ")
-                    .endsWith("a value has at most 1048576 bytes\n");
+                    .contains("1048576");
         }
     }
 

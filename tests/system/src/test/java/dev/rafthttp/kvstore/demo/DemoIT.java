@@ -1,14 +1,14 @@
 package dev.rafthttp.kvstore.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.kvstore.kv.MemoryNetwork;
-import dev.rafthttp.kvstore.kv.TransportFactory;
-import dev.rafthttp.raftpb.MessageType;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.ConnectException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,10 +21,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class DemoIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final long SEED = 42;
 
-    private final MemoryNetwork network = new MemoryNetwork();
     private final StopSignal stop = new StopSignal();
     private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
     private final PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
@@ -38,35 +37,25 @@ class DemoIT {
                 .containsPattern("member \\d, the leader, is killed")
                 .containsPattern("member \\d has installed a snapshot")
                 .contains("3, equal: 4,096 keys", "none lost");
-        assertThat(network.delivered())
-                .containsKeys(
-                        MessageType.MsgApp,
-                        MessageType.MsgAppResp,
-                        MessageType.MsgHeartbeat,
-                        MessageType.MsgPreVote,
-                        MessageType.MsgPreVoteResp,
-                        MessageType.MsgVote,
-                        MessageType.MsgVoteResp,
-                        MessageType.MsgSnap);
-        assertThat(network.isQuiet()).as("all transports are closed").isTrue();
+        assertTransportsAreClosed();
     }
 
     @Test
     void shouldEndAtOnceAndCloseEverythingWhenTheUserStopsIt() {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(demo(false)::run);
-        await().atMost(PATIENCE).until(() -> text().contains("writes/s"));
+        await().atMost(TIMEOUT).until(() -> text().contains("writes/s"));
 
         stop.raise();
 
-        assertThat(status).succeedsWithin(PATIENCE).isEqualTo(0);
+        assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(0);
         assertThat(text()).contains("stopped before the replicas were compared");
-        assertThat(network.isQuiet()).as("all transports are closed").isTrue();
+        assertTransportsAreClosed();
     }
 
     @Test
     void shouldServeKeysUntilTheUserStopsItWhenItIsToKeepRunning() throws Exception {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(demo(true)::run);
-        await().atMost(PATIENCE).until(() -> text().contains("keep running"));
+        await().atMost(TIMEOUT).until(() -> text().contains("keep running"));
         Matcher served =
                 Pattern.compile("keys of member \\d at (http\\S+)\\{key}").matcher(text());
 
@@ -82,33 +71,26 @@ class DemoIT {
             members++;
         }
         assertThat(members).isEqualTo(3);
-        Matcher dashboard =
-                Pattern.compile("dashboard of all members at (\\S+)").matcher(text());
-        assertThat(dashboard.find()).isTrue();
-        assertThat(HttpClient.newHttpClient()
-                        .send(
-                                HttpRequest.newBuilder(URI.create(dashboard.group(1)))
-                                        .build(),
-                                BodyHandlers.ofString())
-                        .body())
-                .contains("<title>rafthttp</title>");
 
         stop.raise();
-        assertThat(status).succeedsWithin(PATIENCE).isEqualTo(0);
+        assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(0);
     }
 
     @Test
-    void shouldExitWithOneWhenTheMembersCannotReachEachOther() {
-        TransportFactory apart =
-                (config, callback, metrics, port) -> new MemoryNetwork().create(config, callback, metrics, port);
-        Demo demo = new Demo(options(false), apart, out, stop, Duration.ofSeconds(2));
+    void shouldExitWithOneWhenNoLeaderIsElectedInTime() {
+        assertThat(new Demo(options(false), out, stop, Duration.ZERO).run()).isEqualTo(1);
+        assertThat(text()).containsPattern("PROBLEM: .* within 0 s");
+    }
 
-        assertThat(demo.run()).isEqualTo(1);
-        assertThat(text()).contains("PROBLEM: no leader was elected within 2 s");
+    private void assertTransportsAreClosed() {
+        assertThat(Pattern.compile("(?m)^member \\d at http://(.*):(\\d+)$").matcher(text()).results())
+                .hasSize(3)
+                .allSatisfy(url -> assertThatThrownBy(() -> new Socket(url.group(1), Integer.parseInt(url.group(2))).close())
+                        .isInstanceOf(ConnectException.class));
     }
 
     private Demo demo(boolean keep) {
-        return new Demo(options(keep), network, out, stop, PATIENCE);
+        return new Demo(options(keep), out, stop, TIMEOUT);
     }
 
     private static DemoOptions options(boolean keep) {

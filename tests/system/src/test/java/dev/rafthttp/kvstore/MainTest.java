@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.store.DirectoryLock;
 import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.kvstore.kv.MemoryNetwork;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
 import dev.rafthttp.testkit.FreeUrls;
@@ -18,8 +16,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -67,31 +65,6 @@ class MainTest {
         assertThat(text(out)).contains("member 5 at").contains("keys of member 5 at");
     }
 
-    @ParameterizedTest
-    @CsvSource({"demo", "node"})
-    void shouldPrintTheVersionWhenAskedTo(String command) {
-        int status = Main.run(
-                new String[] {command, "--version"},
-                new MemoryNetwork(),
-                Map.of(),
-                new PrintStream(out, true, StandardCharsets.UTF_8),
-                new PrintStream(err, true, StandardCharsets.UTF_8),
-                stop);
-
-        assertThat(status).isZero();
-        assertThat(text(out)).startsWith("rafthttp ").hasLineCount(1);
-    }
-
-    @Test
-    void shouldTakeTheFilesValueWhenNothingElseHasOne(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("demo.yaml"), "members: 99\n");
-
-        int status = run(Map.of(), "--config-file", file.toString());
-
-        assertThat(status).isEqualTo(2);
-        assertThat(text(err)).contains("--members is 99");
-    }
-
     @Test
     void shouldExplainEveryOptionWhenAskedForHelp() {
         int status = run(Map.of(), "--help");
@@ -100,75 +73,71 @@ class MainTest {
         assertThat(text(out)).contains("--members", "--seconds", "--writers", "--keep", "--seed");
     }
 
-    @Test
-    void shouldTellEveryErrorInALineWhenANodesOptionsAreWrong() {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        RAFTHTTP_NAME            | c                         | --name is c, expected one of [a, b]
+        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b            | --initial-cluster contains b, expected NAME=URL
+        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=h:2        | h:2
+        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=http://h:1 | two members the same URLs
+        RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls names [a], expected [a, b]
+        RAFTHTTP_LISTEN_KV       | nowhere                   | --listen-kv is nowhere, expected http://HOST:PORT
+        """)
+    void shouldNameTheValueWhenANodesOptionIsInvalid(String variable, String value, String expected) {
+        Map<String, String> environment = new HashMap<>(Map.of(
+                "RAFTHTTP_NAME", "a",
+                "RAFTHTTP_INITIAL_CLUSTER", "a=http://h:1,b=http://h:2",
+                "RAFTHTTP_KV_URLS", "a=http://h:3,b=http://h:4"));
+        environment.put(variable, value);
+
         int status = Main.run(
-                new String[] {"node", "--node", "x"},
-                new MemoryNetwork(),
-                Map.of("RAFTHTTP_KV_URLS", "a=http://h:1", "RAFTHTTP_LISTEN_KV", "nowhere"),
+                new String[] {"node"},
+                environment,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
                 stop);
 
         assertThat(status).isEqualTo(2);
-        assertThat(text(err).lines())
-                .hasSize(4)
-                .allSatisfy(line -> assertThat(line).startsWith("rafthttp node: --"))
-                .anySatisfy(line -> assertThat(line).contains("--listen-kv \"nowhere\""));
+        assertThat(text(err)).startsWith("kvstore node: --").contains(expected).hasLineCount(1);
     }
 
     @Test
-    void shouldEndInOrderWhenANodeIsStopped(@TempDir Path folder) {
+    void shouldEndInOrderWhenANodeIsStopped(@TempDir Path directory) {
         stop.raise();
 
-        assertThat(node(folder, "http://127.0.0.1:1")).isZero();
+        assertThat(node(directory, "http://127.0.0.1:1")).isZero();
 
-        assertThat(folder.resolve("data/raft.db")).exists();
+        assertThat(directory.resolve("data/raft.db")).exists();
     }
 
     @Test
-    void shouldExitWithOneWhenTheSidecarIsAnotherMembers(@TempDir Path folder) {
+    void shouldExitWithOneWhenTheSidecarIsAnotherMembers(@TempDir Path directory) {
         String address = FreeUrls.next().toString();
         try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address))) {
-            assertThat(node(folder, address)).isEqualTo(1);
+            assertThat(node(directory, address)).isEqualTo(1);
 
-            assertThat(text(err)).contains("rafthttp node: the sidecar at " + address + " is that of member a");
+            assertThat(text(err)).contains("kvstore node: the sidecar at " + address + " is that of member a");
             assertThat(sidecar.posts).hasValue(0);
         }
     }
 
     @Test
-    void shouldExitWithOneAndAskNothingOfTheSidecarWhenItsPortIsTaken(@TempDir Path folder) throws IOException {
+    void shouldExitWithOneAndAskNothingOfTheSidecarWhenItsPortIsTaken(@TempDir Path directory) throws IOException {
         String address = FreeUrls.next().toString();
         try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address));
                 ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String kv = "http://127.0.0.1:" + taken.getLocalPort();
 
-            assertThat(node(folder, address, kv)).isEqualTo(1);
+            assertThat(node(directory, address, kv)).isEqualTo(1);
 
             assertThat(text(err))
-                    .isEqualTo("rafthttp node: cannot serve keys at " + kv + ": Address already in use"
+                    .isEqualTo("kvstore node: cannot serve keys at " + kv + ": Address already in use"
                             + System.lineSeparator());
             assertThat(sidecar.statusAsked).hasValue(0);
         }
     }
 
     @Test
-    void shouldExitWithOneAndNameTheHolderWhenItsFolderIsInUse(@TempDir Path folder) throws IOException {
-        Path data = folder.resolve("data");
-        try (DirectoryLock held = DirectoryLock.take(data, "the node of member b")) {
-            assertThat(node(folder, "http://127.0.0.1:1")).isEqualTo(1);
-
-            assertThat(text(err))
-                    .isEqualTo("rafthttp node: --data-dir \"" + data
-                            + "\": expected a directory that no other process uses, but " + held.folder()
-                            + " is in use by the node of member b, process "
-                            + ProcessHandle.current().pid() + System.lineSeparator());
-        }
-    }
-
-    @Test
-    void shouldExitWithThreeWhenItsMemberIsRemoved(@TempDir Path folder) {
+    void shouldExitWithThreeWhenItsMemberIsRemoved(@TempDir Path directory) {
         String address = FreeUrls.next().toString();
         // Whose sidecar it is: member a of the cluster of one that node() names.
         MemberId member = ClusterIdentity.memberId(List.of(URI.create("http://127.0.0.1:2380")), "etcd-cluster");
@@ -178,10 +147,10 @@ class MainTest {
             sidecar.happens("event: member-removed\ndata: {\"member\":\"" + member
                     + "\",\"toldBy\":\"b\",\"reason\":\"no more\"}\n\n");
 
-            assertThat(node(folder, address)).isEqualTo(3);
+            assertThat(node(directory, address)).isEqualTo(3);
 
             assertThat(text(err))
-                    .contains("rafthttp node: member " + member + " was removed from its cluster: no more");
+                    .contains("kvstore node: member " + member + " was removed from its cluster: no more");
             assertThat(log.texts())
                     .containsExactly("member " + member + " has been removed from its cluster and stops: no more");
             assertThat(log.all())
@@ -189,22 +158,21 @@ class MainTest {
         }
     }
 
-    private int node(Path folder, String sidecar) {
-        return node(folder, sidecar, FreeUrls.next().toString());
+    private int node(Path directory, String sidecar) {
+        return node(directory, sidecar, FreeUrls.next().toString());
     }
 
-    private int node(Path folder, String sidecar, String kv) {
+    private int node(Path directory, String sidecar, String kv) {
         return Main.run(
                 new String[] {
                     "node",
                     "--name=a",
                     "--initial-cluster=a=http://127.0.0.1:2380",
                     "--node=" + sidecar,
-                    "--data-dir=" + folder.resolve("data"),
+                    "--data-dir=" + directory.resolve("data"),
                     "--listen-kv=" + kv,
                     "--kv-urls=a=http://127.0.0.1:8080"
                 },
-                new MemoryNetwork(),
                 Map.of(),
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),
@@ -214,7 +182,6 @@ class MainTest {
     private int run(Map<String, String> environment, String... args) {
         return Main.run(
                 Stream.concat(Stream.of("demo"), Stream.of(args)).toArray(String[]::new),
-                new MemoryNetwork(),
                 environment,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8),

@@ -1,11 +1,9 @@
-package dev.rafthttp.kvstore;
+package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.kvstore.kv.MemoryNetwork;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -43,7 +42,7 @@ class OptionsPageTest {
     @Test
     void shouldListEveryOptionAsItsHelpDoes() throws IOException {
         ValidationErrors errors = new ValidationErrors();
-        List<Object> commands = Main.allCommands(new MemoryNetwork(), errors, System.out, System.err, new StopSignal());
+        List<Object> commands = Main.commands(errors, System.out, System.err, new CountDownLatch(0));
         CommandLine root = Commands.commandLine(new String[0], Map.of(), System.out, System.err, errors, commands);
         root.getSubcommands().values().forEach(command -> addCommand(command.getCommandSpec()));
         String page = Files.readString(PAGE);

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
@@ -14,13 +12,10 @@ import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.kvstore.kv.Replica;
 import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -48,6 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /**
  * Three nodes, each on a disk of its own and behind a real sidecar in a process of its own; that of b is at a Unix
@@ -77,16 +73,16 @@ class NodeProcessIT {
 
     /** With the logs of the sidecars, which are kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     @BeforeEach
     void issue() throws IOException {
         TestCa ca = new TestCa("of the sidecar");
         TestCa.Issued issued = ca.issue("sidecar", "127.0.0.1");
-        Files.writeString(folder.resolve("ca.pem"), ca.pem());
-        Files.writeString(folder.resolve("certificate.pem"), issued.certificatePem());
-        Files.writeString(folder.resolve("key.pem"), issued.keyPem());
-        Files.writeString(folder.resolve("token"), TOKEN);
+        Files.writeString(directory.resolve("ca.pem"), ca.pem());
+        Files.writeString(directory.resolve("certificate.pem"), issued.certificatePem());
+        Files.writeString(directory.resolve("key.pem"), issued.keyPem());
+        Files.writeString(directory.resolve("token"), TOKEN);
     }
 
     @AfterEach
@@ -199,36 +195,20 @@ class NodeProcessIT {
                         assertThat(stats.acknowledgedCount()).as(this::state).isGreaterThan(wanted));
     }
 
-    /** What the nodes and their sidecars say of themselves, to tell why nothing is written. */
+    /** What the nodes say of themselves, to tell why nothing is written. */
     private String state() {
         StringBuilder state = new StringBuilder();
         nodes.forEach((name, process) -> {
             KvNode node = process.node();
             state.append(String.format(
-                    "%n%s: %s, term %d, leader %s, applied %d; its sidecar: %s",
+                    "%n%s: %s, term %d, leader %s, applied %d",
                     name,
                     node.isLeader() ? "leads" : "follows",
                     node.term(),
                     node.leader(),
-                    node.appliedIndex(),
-                    sidecarStatus(name)));
+                    node.appliedIndex()));
         });
         return state.append(System.lineSeparator()).toString();
-    }
-
-    private String sidecarStatus(String name) {
-        try (SidecarHttp sidecar = new SidecarHttp(
-                sidecarUrl(name), Optional.of(() -> TOKEN), Optional.of(TrustedCa.read(folder.resolve("ca.pem"))))) {
-            sidecar.start();
-            try (InputStream status = sidecar.get("/v1/status", Map.of())) {
-                return new String(status.readAllBytes(), StandardCharsets.UTF_8);
-            }
-        } catch (IOException e) {
-            return e.toString();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return e.toString();
-        }
     }
 
     /** Over HTTP every member has the same. */
@@ -290,15 +270,15 @@ class NodeProcessIT {
                 "--name=" + name,
                 "--initial-cluster=" + initialCluster,
                 "--listen-node=" + sidecarUrl(name),
-                "--snapshot-dir=" + folder.resolve("snapshots-" + name),
-                "--state-dir=" + folder.resolve("state-" + name)));
+                "--snapshot-dir=" + directory.resolve("snapshots-" + name),
+                "--state-dir=" + directory.resolve("state-" + name)));
         if (hasTls(name)) {
             options.addAll(List.of(
-                    "--node-cert-file=" + folder.resolve("certificate.pem"),
-                    "--node-key-file=" + folder.resolve("key.pem"),
-                    "--node-token-file=" + folder.resolve("token")));
+                    "--node-cert-file=" + directory.resolve("certificate.pem"),
+                    "--node-key-file=" + directory.resolve("key.pem"),
+                    "--node-token-file=" + directory.resolve("token")));
         }
-        Path log = folder.resolve("sidecar-" + name + ".log");
+        Path log = directory.resolve("sidecar-" + name + ".log");
         sidecars.put(name, Jvm.rafthttp(List.of("-Xmx128m"), options).start(log));
     }
 
@@ -307,20 +287,19 @@ class NodeProcessIT {
     }
 
     private NodeProcess startNode(String name) {
-        NodeFlags flags = new NodeFlags();
-        flags.member.name = name;
-        flags.member.initialCluster = initialCluster;
-        flags.member.token = "etcd-cluster";
-        flags.sidecar = sidecarUrl(name).toString();
+        List<String> options = new ArrayList<>(List.of(
+                "--name=" + name,
+                "--initial-cluster=" + initialCluster,
+                "--node=" + sidecarUrl(name),
+                "--data-dir=" + directory.resolve("data-" + name),
+                "--listen-kv=" + kvUrl(name),
+                "--kv-urls=" + urls(6)));
         if (hasTls(name)) {
-            flags.tokenFile = folder.resolve("token").toString();
-            flags.trustedCaFile = folder.resolve("ca.pem").toString();
+            options.add("--node-token-file=" + directory.resolve("token"));
+            options.add("--node-trusted-ca-file=" + directory.resolve("ca.pem"));
         }
-        flags.dataDir = folder.resolve("data-" + name).toString();
-        flags.listenKv = kvUrl(name).toString();
-        flags.kvUrls = urls(6);
-        NodeProcess process =
-                new NodeProcess(new NodeChecks(flags, new ValidationErrors(), new LogNames()).conclude(), stop);
+        NodeCommand command = CommandLine.populateCommand(new NodeCommand(stop), options.toArray(String[]::new));
+        NodeProcess process = new NodeProcess(command.options(), stop);
         process.start();
         nodes.put(name, process);
         return process;
@@ -328,7 +307,7 @@ class NodeProcessIT {
 
     private URI sidecarUrl(String name) {
         if (name.equals("b")) {
-            return URI.create("unix:" + folder.resolve("b.sock"));
+            return URI.create("unix:" + directory.resolve("b.sock"));
         }
         String url = url(3 + NAMES.indexOf(name));
         return URI.create(hasTls(name) ? url.replace("http:", "https:") : url);

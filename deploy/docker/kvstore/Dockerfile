@@ -1,0 +1,28 @@
+# The key-value store of examples/kvstore, for docker-compose.yml and deploy/kubernetes. The arguments are those of ./Dockerfile.
+ARG BASE_IMAGE=eclipse-temurin:17-jre
+ARG BUILD_IMAGE=maven:3-eclipse-temurin-17
+
+FROM ${BUILD_IMAGE} AS build
+ARG ARCHIVE=built
+WORKDIR /sources
+COPY . .
+RUN if [ "$ARCHIVE" != packaged ]; then \
+        mvn -B -q -ntp -Dmaven.test.skip clean package -pl examples/kvstore -am; \
+    fi \
+    && mkdir -p /opt/kvstore/target \
+    && cd examples/kvstore \
+    && cp -r bin ../../deploy/docker/healthcheck /opt/kvstore \
+    && cp -r target/lib target/rafthttp-kvstore-*.jar /opt/kvstore/target
+
+FROM ${BASE_IMAGE}
+COPY --from=build /opt/kvstore /opt/kvstore
+# A short demo records the class data archive, which shortens a node's restart.
+RUN JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:ArchiveClassesAtExit=/opt/kvstore/target/classes.jsa -Xlog:cds*=off' \
+        /opt/kvstore/bin/kvstore demo --seconds 1 \
+    && install -d -o 65532 -g 65532 /var/lib/rafthttp /run/rafthttp
+USER 65532:65532
+WORKDIR /var/lib/rafthttp
+ENV RAFTHTTP_LISTEN_KV=http://0.0.0.0:8080
+HEALTHCHECK --interval=10s --timeout=3s --start-period=10s CMD ["/opt/kvstore/healthcheck"]
+ENTRYPOINT ["/opt/kvstore/bin/kvstore"]
+CMD ["node"]
