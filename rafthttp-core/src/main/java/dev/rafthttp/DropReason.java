@@ -37,12 +37,12 @@ public enum DropReason {
      * MsgSnap.
      */
     WRONG_LANE("wrong_lane"),
-    /** The number of its type is unknown, and Raft has not {@linkplain RaftCallback#acceptsUnknownTypes asked for} such messages. */
+    /** The number of its type is unknown, and unknown types are not enabled on the builder. */
     UNKNOWN_TYPE("unknown_type"),
     /** It has zero bytes. */
     EMPTY("empty"),
 
-    /** It belongs to a group, and the peer takes none: it is etcd, a relay or a remote, or its callback is no {@link GroupCallback}. */
+    /** It belongs to a group, and the peer takes none: it is etcd, a relay or a remote, or has groups disabled. */
     GROUPS_UNSUPPORTED("groups_unsupported");
 
     private final String label;

@@ -1,84 +1,57 @@
 package dev.rafthttp;
 
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
  * The Raft node, as the transport sees it; etcd's {@code rafthttp.Raft}.
  *
- * <p>The transport's threads call these methods, several at the same time, and never inside {@link RaftTransport#send}.
- * A method may call the transport, except for {@link RaftTransport#close}. No method may block, because the threads
- * that read the network call them, and a few of these threads serve all peers. For a Raft node that must block, there
- * is {@link BlockingRaft}.
+ * <p>The transport's threads call these methods concurrently, and never inside {@link RaftTransport#send}. A method
+ * may call the transport. No method may block, because a few threads read the network for all peers. If your Raft
+ * library blocks, call it on an executor and return the stage of that task.
  *
- * <p>Only {@link #process(Message)} has to be implemented, so a lambda will do at first. A node that changes its membership or
+ * <p>Only {@link #process} has to be implemented, so a lambda will do at first. A node that changes its membership or
  * sends snapshots also needs the other methods.
  */
 @FunctionalInterface
 public interface RaftCallback {
 
-    /**
-     * Returned by {@link #process} when Raft has taken the message. One constant for all messages, so that nothing is
-     * allocated.
-     */
-    CompletionStage<Void> TAKEN = CompletableFuture.completedStage(null);
+    /** A completed stage for {@link #process} to return without allocating. Any completed stage means the same. */
+    CompletionStage<Void> TAKEN = CompletableFuture.completedFuture(null);
 
     /**
      * Takes one message. Must not block. The messages of one stream come in order. Different streams, posts and peers
-     * call at the same time.
+     * call concurrently.
      *
-     * <p>If Raft has taken the message, return {@link #TAKEN}. If Raft applies backpressure, return a stage, and complete it
-     * when Raft has taken the message. Until then only the stream that brought the message is not read, which holds the
-     * sender back, or the {@code POST} that brought it gets no response. No thread waits, and the sender still sees that
-     * this member is alive. MsgProp has a queue of its own per peer, so a proposal that waits for a leader does not
-     * delay other messages. Any thread may complete the stage. It is used only to wake another thread.
-     *
-     * <p>The transport has checked the message, and has dropped and counted messages that break a rule:
+     * <p>To apply backpressure, return an incomplete stage and complete it, on any thread, when Raft has taken the
+     * message. No thread waits, and the sender still sees that this member is alive. What waits depends on the group:
      *
      * <ul>
-     *   <li>{@code to} is this member;
-     *   <li>{@code from} is the peer that sent the message or, in MsgProp, MsgReadIndex and MsgTransferLeader, any
-     *       member that has not been removed;
-     *   <li>the type is not one that Raft only sends to itself.
+     *   <li>For {@link Envelope#NO_GROUP}, the stream that brought the message is not read, or its {@code POST} gets no
+     *       response. MsgProp has a queue of its own per peer, so a proposal that waits for a leader delays nothing
+     *       else.
+     *   <li>For any other group, only that group's later messages from the same peer and {@linkplain Lane#inGroup lane}
+     *       wait, in a bounded backlog. Always complete the stage, at the latest when the replica is removed.
      * </ul>
      *
-     * <p>A message whose type has an unknown number is dropped too, unless {@link #acceptsUnknownTypes}.
+     * <p>The transport has dropped and counted messages whose type Raft only sends to itself. Outside groups, it has
+     * also checked that {@code to} is this member, and that {@code from} is the sending peer or, in MsgProp,
+     * MsgReadIndex and MsgTransferLeader, any member that has not been removed.
      *
-     * @return {@link #TAKEN}, or a stage that is completed when Raft has taken the message. A stage that is completed
-     *     exceptionally has the same effect as an exception that is thrown
+     * @param envelope names the authenticated sender. Its group is {@link Envelope#NO_GROUP} unless groups are enabled
+     *     on the builder; it may then be a group that this process has never heard of
+     * @return a stage that is complete when Raft has taken the message. An exceptional completion has the same effect
+     *     as a thrown exception
      * @throws java.util.concurrent.RejectedExecutionException if Raft is closing. For a stream this is logged, and the
      *     stream continues. A {@code POST} gets status 503
      * @throws Exception if Raft cannot take the message. For a stream this is logged, and the stream continues. A
      *     {@code POST} gets status 500
      */
-    CompletionStage<Void> process(Message message) throws Exception;
+    CompletionStage<Void> process(Envelope envelope) throws Exception;
 
     /**
-     * Takes one message, as {@link #process(Message)} does, with the peer that sent it. The transport calls this
-     * method. Unless it is overridden, it calls {@link #process(Message)}.
-     *
-     * <p>Raft does not need the sender, but a relay does. The {@code from} of a forwarded MsgProp, MsgReadIndex or
-     * MsgTransferLeader may be another member, and the relay sends the message on in the name of the sender.
-     *
-     * @param sender the peer whose stream or post brought the message
-     */
-    default CompletionStage<Void> process(Message message, MemberId sender) throws Exception {
-        return process(message);
-    }
-
-    /**
-     * Whether {@link #process} also gets messages whose type has an unknown number, as a relay needs. Protobuf keeps that number
-     * among the unknown fields: {@code hasType()} is false, and {@code getType()} returns MsgHup, which it is not. Asked when a
-     * transport or a peer is created. False unless it is overridden.
-     */
-    default boolean acceptsUnknownTypes() {
-        return false;
-    }
-
-    /**
-     * Whether a member has been removed from the cluster, so that it is refused. Called for every message, so it must
+     * Whether a member has been removed from the cluster, so that it is rejected. Called for every message, so it must
      * be fast. False unless it is overridden.
      */
     default boolean isIdRemoved(MemberId id) {
@@ -86,28 +59,37 @@ public interface RaftCallback {
     }
 
     /**
-     * A peer cannot be reached. Called once at the beginning of an outage, and again while messages to the peer are
-     * dropped or in doubt, at most once per second. Does nothing unless it is overridden.
+     * A peer cannot be reached, which concerns every group with a replica there. Called once at the beginning of an
+     * outage, and again while messages to the peer are dropped or in doubt, at most once per second.
      */
     default void reportUnreachable(MemberId id) {}
 
     /**
-     * A peer became slow, or is no longer slow, as {@code link} says: messages to it take much longer than usual, or are
-     * lost again and again. Called once per change, in their order. A leader whose peers are slow can hand its
-     * leadership to another member. Does nothing unless it is overridden.
+     * Messages of one group to a peer were dropped, although there is no outage. Treat the group's replica there as
+     * unreachable. Drops that happen before this is called share one call. Drops of {@link Envelope#NO_GROUP} are
+     * reported with {@link #reportUnreachable} instead, as in etcd.
+     */
+    default void reportDropped(MemberId peer, long group, DropReason reason) {}
+
+    /**
+     * A peer became slow, or is no longer slow, as {@code link} says: messages to it take much longer than usual, or
+     * are lost again and again. Called once per change, in their order. A leader whose peers are slow can hand its
+     * leadership to another member.
      */
     default void reportSlow(MemberId id, LinkStatus link) {}
 
     /**
      * The sending of a snapshot has ended. Called exactly once for each MsgSnap that was given to
-     * {@link RaftTransport#send} or {@link RaftTransport#sendSnapshot}. Does nothing unless it is overridden. etcd's Raft sends a
-     * follower no entries until it gets this report.
+     * {@link RaftTransport#send} or {@link RaftTransport#sendSnapshot}. etcd's Raft sends a follower no entries until
+     * it gets this report.
+     *
+     * @param snapshot as it was sent. The {@code to} of its message is the follower that Raft needs to hear about
      */
-    default void reportSnapshot(MemberId id, SnapshotStatus status) {}
+    default void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
     /**
      * A peer says that this member has been removed from the cluster. The Raft node must stop. Called once. From then
-     * on, {@link TransportStatus#removed} has the details. Does nothing unless it is overridden.
+     * on, {@link TransportStatus#removed} has the details.
      */
     default void reportRemoved(RemovedMemberException cause) {}
 }

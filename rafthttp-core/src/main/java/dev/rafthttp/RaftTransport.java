@@ -29,36 +29,32 @@ public interface RaftTransport extends AutoCloseable {
     void start();
 
     /**
-     * Sends one message to the member in its {@code to} field. Neither blocks nor throws. A message that cannot be
-     * queued is dropped, counted, and reported with {@link RaftCallback#reportUnreachable}. Messages with
-     * {@code to = 0} are ignored, because Raft uses 0 for messages to itself.
+     * Sends one message. Neither blocks nor throws. A message that cannot be queued is dropped and counted. It is
+     * reported with {@link RaftCallback#reportDropped} if it belongs to a group, and otherwise, or in an outage, with
+     * {@link RaftCallback#reportUnreachable}.
      *
-     * <p>Messages that one thread sends arrive in the order of the calls if they are of the same class (urgent or bulk)
-     * and use the same stream. Each message arrives at most once, and unchanged.
-     */
-    void send(Message message);
-
-    /**
-     * Sends messages in order, each as {@link #send(Message)} does, but as a batch: all are queued first, and then each lane is
-     * flushed once. Small messages to one peer therefore leave in one write per lane. A list that is longer than a
-     * queue is written in parts, as far as the lane is idle and the socket takes them at once; what does not fit then is dropped.
-     */
-    void send(List<Message> messages);
-
-    /**
-     * Sends a message of one of many groups, over the same connections as all others. Neither blocks nor throws. The peer's callback must
-     * be a {@link GroupCallback}.
-     *
-     * <p>Groups share a stream fairly by bytes, and each has a queue of its own. A message that cannot be queued is dropped and counted.
-     * It is reported with {@link GroupCallback#reportDropped}, or in an outage with {@link RaftCallback#reportUnreachable}. A MsgSnap is
-     * reported as finished when the peer has read it.
-     *
-     * <p>The messages that one thread sends to one group and peer arrive in order if they have the same {@linkplain Lane#inGroup lane}.
-     * Each arrives at most once, and unchanged. There is no order between groups.
+     * <p>Each message arrives at most once, and unchanged. The messages that one thread sends to one peer and group
+     * arrive in order if they are of the same class (urgent or bulk) and use the same {@link Lane}. There is no order
+     * between groups: they share the streams fairly by bytes. The peer must have groups enabled to receive any but
+     * {@link Envelope#NO_GROUP}.
      */
     void send(Envelope envelope);
 
-    /** Sends envelopes as a batch, as {@link #send(List)} does. A round of heartbeats is cheapest in one call. */
+    /**
+     * Sends a message of {@link Envelope#NO_GROUP} to the member in its {@code to} field, as {@link #send(Envelope)}
+     * does. A message with {@code to = 0} is ignored, as in etcd.
+     */
+    default void send(Message message) {
+        if (message.getTo() != 0) {
+            send(Envelope.of(message));
+        }
+    }
+
+    /**
+     * Sends messages in order, each as {@link #send(Envelope)} does, but queues all of them before it flushes each lane
+     * once. Small messages to one peer therefore leave in one write per lane. A list that is longer than a queue is
+     * written in parts, as far as the lane is idle and the socket takes them at once; the rest is dropped.
+     */
     void sendAll(List<Envelope> envelopes);
 
     /**
@@ -107,8 +103,8 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Sends the snapshot of a group, as {@link #sendSnapshot(Message, SeekableByteChannel)} does, with these differences. It goes only as
-     * an upload, to a peer whose callback is a {@link GroupCallback}. Up to 4,096 snapshots to one peer may wait, eight of each group;
-     * peers take turns. The result is reported with {@link GroupCallback#reportSnapshot(Envelope, SnapshotStatus)} only.
+     * an upload, to a peer that has groups enabled. Up to 4,096 snapshots to one peer may wait, eight of each group;
+     * peers take turns. The result is reported with {@link RaftCallback#reportSnapshot(Envelope, SnapshotStatus)} only.
      */
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data);
 
@@ -158,9 +154,6 @@ public interface RaftTransport extends AutoCloseable {
     /** Closes a peer's streams, in both directions, and forgets the peer. Does nothing if there is no such peer. */
     void removePeer(MemberId id);
 
-    /** Removes every peer and remote. */
-    void removeAllPeers();
-
     /**
      * Adds a member that is not a peer yet, but needs messages to catch up; etcd's {@code AddRemote}. It is reached
      * only by the pipeline. Does nothing if the member is already a peer or remote. A later {@link #addPeer} replaces
@@ -187,18 +180,12 @@ public interface RaftTransport extends AutoCloseable {
      */
     void pause(MemberId id);
 
-    /** Pauses all present peers. */
-    void pause();
-
     /**
      * Ends {@link #pause(MemberId)}.
      *
      * @throws IllegalArgumentException if there is no such peer
      */
     void resume(MemberId id);
-
-    /** Resumes every peer. */
-    void resume();
 
     /**
      * Closes all streams, ends all threads, and releases all sockets and buffers, within the configured time. Messages

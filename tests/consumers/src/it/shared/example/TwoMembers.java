@@ -1,11 +1,11 @@
 package example;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.Lane;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -64,8 +64,8 @@ public final class TwoMembers {
     private static JettyRaftTransport member(MemberId id, BlockingQueue<Message> inbox) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, ClusterId.parse("cafe"))
                 .listen("127.0.0.1", 0)
-                .build(message -> {
-                    inbox.add(message);
+                .build(envelope -> {
+                    inbox.add(envelope.message());
                     return RaftCallback.TAKEN;
                 });
         transport.start();

@@ -2,7 +2,6 @@ package dev.rafthttp.spi;
 
 import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -63,7 +62,7 @@ public interface SnapshotReceiver {
 
     /**
      * Takes one snapshot of a group, as {@link #receive(Message, Path)} does. These always come as uploads, and only if the transport's
-     * callback is a {@link GroupCallback}. Two groups may have snapshots of the same term and index.
+     * callback is a {@link RaftCallback}. Two groups may have snapshots of the same term and index.
      *
      * @throws SnapshotStoreException unless it is overridden
      */

@@ -1,7 +1,7 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -59,7 +59,7 @@ final class StoringReceiver implements SnapshotReceiver {
                 Envelope.NO_GROUP,
                 snapshot,
                 claim -> store.save(claim.place.term, claim.place.index, checkedAtEnd(data, claim)),
-                () -> callback.process(snapshot));
+                () -> callback.process(new Envelope(new MemberId(snapshot.getFrom()), Envelope.NO_GROUP, snapshot)));
     }
 
     @Override
@@ -69,20 +69,17 @@ final class StoringReceiver implements SnapshotReceiver {
                 Envelope.NO_GROUP,
                 snapshot,
                 claim -> store.save(claim.place.term, claim.place.index, data),
-                () -> callback.process(snapshot));
+                () -> callback.process(new Envelope(new MemberId(snapshot.getFrom()), Envelope.NO_GROUP, snapshot)));
     }
 
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data) throws Exception {
-        if (!(callback instanceof GroupCallback groups)) {
-            return SnapshotReceiver.super.receive(snapshot, data);
-        }
         return receive(
                 snapshot.peer().value(),
                 snapshot.group(),
                 snapshot.message(),
                 claim -> store.ofGroup(snapshot.group()).save(claim.place.term, claim.place.index, data),
-                () -> groups.process(snapshot));
+                () -> callback.process(snapshot));
     }
 
     private interface Saving {

@@ -54,8 +54,8 @@ import org.jspecify.annotations.Nullable;
  * RaftTransport transport = JettyRaftTransport.builder(new MemberId(1), new ClusterId(0xcafe))
  *         .listen("10.0.0.1", 2380)
  *         .peer(new MemberId(2), "http://10.0.0.2:2380")
- *         .build(message -> {
- *             inbox.add(message);
+ *         .build(envelope -> {
+ *             inbox.add(envelope.message());
  *             return RaftCallback.TAKEN;
  *         });
  * transport.start();
@@ -115,16 +115,6 @@ public final class JettyRaftTransport implements RaftTransport {
     @Override
     public void start() {
         transport.start();
-    }
-
-    @Override
-    public void send(Message message) {
-        transport.send(message);
-    }
-
-    @Override
-    public void send(List<Message> messages) {
-        transport.send(messages);
     }
 
     @Override
@@ -198,11 +188,6 @@ public final class JettyRaftTransport implements RaftTransport {
     }
 
     @Override
-    public void removeAllPeers() {
-        transport.removeAllPeers();
-    }
-
-    @Override
     public void addRemote(MemberId id, List<URI> urls) {
         transport.addRemote(id, urls);
     }
@@ -228,18 +213,8 @@ public final class JettyRaftTransport implements RaftTransport {
     }
 
     @Override
-    public void pause() {
-        transport.pause();
-    }
-
-    @Override
     public void resume(MemberId id) {
         transport.resume(id);
-    }
-
-    @Override
-    public void resume() {
-        transport.resume();
     }
 
     @Override
@@ -572,6 +547,25 @@ public final class JettyRaftTransport implements RaftTransport {
          */
         public Builder probeInterval(Duration interval) {
             config.probeInterval(interval);
+            return this;
+        }
+
+        /**
+         * Whether this member receives messages and snapshots of groups other than {@link Envelope#NO_GROUP}. If not,
+         * their senders drop them. Default false.
+         */
+        public Builder groups(boolean enabled) {
+            config.groups(enabled);
+            return this;
+        }
+
+        /**
+         * Whether {@link RaftCallback#process} also gets messages whose type has an unknown number. Protobuf keeps that
+         * number among the unknown fields: {@code hasType()} is false, and {@code getType()} returns MsgHup, which it is
+         * not. Default false: they are dropped and counted.
+         */
+        public Builder unknownTypes(boolean enabled) {
+            config.unknownTypes(enabled);
             return this;
         }
 

@@ -28,8 +28,8 @@ public class FirstProgram {
         return JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
                 .listen("127.0.0.1", 12380 + id)
                 .peer(new MemberId(peer), "http://127.0.0.1:" + (12380 + peer))
-                .build(message -> {
-                    System.out.println("member " + id + " received " + message.getType());
+                .build(envelope -> {
+                    System.out.println("member " + id + " received " + envelope.message().getType());
                     received.countDown();
                     return RaftCallback.TAKEN;
                 });

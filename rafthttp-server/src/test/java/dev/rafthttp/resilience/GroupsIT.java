@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -62,7 +61,7 @@ class GroupsIT {
     @TempDir
     private Path folder;
 
-    private static final class Node implements GroupCallback {
+    private static final class Node implements RaftCallback {
         private final Map<Long, Queue<Message>> received = new ConcurrentHashMap<>();
         private final Map<Long, CompletableFuture<Void>> stalled = new ConcurrentHashMap<>();
         private final Set<String> drops = ConcurrentHashMap.newKeySet();
@@ -100,6 +99,7 @@ class GroupsIT {
             MemberId id, RaftCallback callback, UnaryOperator<JettyRaftTransport.Builder> options) {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1))
                         .listen("127.0.0.1", 0)
+                        .groups(true)
                         .limits(HeapLimits.of(256 << 20))
                         .snapshots(new FileSnapshotStore(folder.resolve(id.toString())))
                         .dialTimeout(LIMIT)
@@ -277,12 +277,12 @@ class GroupsIT {
     void shouldDropAndSayWhyWhenThePeerTakesNoGroups() throws IOException {
         Queue<Message> plain = new ConcurrentLinkedQueue<>();
         connect(
-                message -> {
-                    plain.add(message);
+                envelope -> {
+                    plain.add(envelope.message());
                     return RaftCallback.TAKEN;
                 },
                 HttpProxy.Chunked.PASSED,
-                UnaryOperator.identity());
+                options -> options.groups(false));
         Message ofNoGroup = message(MessageType.MsgHeartbeat)
                 .setFrom(A.value())
                 .setTo(B.value())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 
 /** Two members, of which the first reaches the second through a proxy. */
@@ -81,7 +83,7 @@ abstract class ProxyFixture {
         Message heartbeat = TestMember.message(MessageType.MsgHeartbeat, 1, 2, index);
         apps.add(app);
         heartbeats.add(heartbeat);
-        sender.transport().send(List.of(app, heartbeat));
+        sender.transport().sendAll(Stream.of(app, heartbeat).map(Envelope::of).toList());
     }
 
     void sendUntil(BooleanSupplier condition) {

@@ -1,6 +1,7 @@
 package dev.rafthttp.resilience;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -105,7 +106,8 @@ final class TestMember implements RaftCallback, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Void> process(Message message) {
+    public CompletionStage<Void> process(Envelope envelope) {
+        Message message = envelope.message();
         if (isPost.get() || backpressure.hasNoneFor(message)) {
             isPost.remove();
             return backpressure.take(message);
@@ -130,7 +132,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
     }
 
     @Override
-    public void reportSnapshot(MemberId member, SnapshotStatus status) {}
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
@@ -60,7 +61,7 @@ class SendListTest {
                         TestMessages.app(i).toBuilder().setTo(9).build()))
                 .toList();
 
-        one.send(batch);
+        one.sendAll(batch.stream().map(Envelope::of).toList());
 
         await().until(() -> receiver.processed().size() == 40);
         for (MessageType type : List.of(MessageType.MsgHeartbeat, MessageType.MsgApp)) {
@@ -81,7 +82,7 @@ class SendListTest {
                 .mapToObj(TestMessages::app)
                 .toList();
 
-        one.send(batch);
+        one.sendAll(batch.stream().map(Envelope::of).toList());
 
         await().until(() -> receiver.processed().size()
                         + listener.count("dropped", Lane.MSGAPP, MessageType.MsgApp, DropReason.QUEUE_FULL)

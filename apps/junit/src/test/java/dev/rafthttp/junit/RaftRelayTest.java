@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -48,8 +49,8 @@ class RaftRelayTest {
 
     private record Node(BlockingQueue<Message> come) implements RaftCallback {
         @Override
-        public CompletionStage<Void> process(Message message) {
-            come.add(message);
+        public CompletionStage<Void> process(Envelope envelope) {
+            come.add(envelope.message());
             return TAKEN;
         }
 
@@ -62,7 +63,7 @@ class RaftRelayTest {
         public void reportUnreachable(MemberId id) {}
 
         @Override
-        public void reportSnapshot(MemberId id, SnapshotStatus status) {}
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
         @Override
         public void reportRemoved(RemovedMemberException cause) {

@@ -2,9 +2,9 @@ package dev.rafthttp.sidecar;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.json.Routed;
@@ -22,7 +22,7 @@ import java.util.function.Function;
  * Represents the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
  * thread.
  */
-public final class NodeCallback implements GroupCallback {
+public final class NodeCallback implements RaftCallback {
     private final Function<Envelope, CompletionStage<Void>> node;
     private final RemovedMembers removed;
     private final NodeEvents events;
@@ -30,14 +30,12 @@ public final class NodeCallback implements GroupCallback {
     private final Tap tap;
     private final RaftObserver raft;
     private final MemberId member;
-    private final boolean unknownTypes;
 
     /**
      * @param node takes each message, with the peer that sent it
      * @param tap gets a copy of each message
      * @param raft is shown each message, and slow links
      * @param member the node's own ID
-     * @param unknownTypes whether the node gets messages of unknown types
      */
     public NodeCallback(
             Function<Envelope, CompletionStage<Void>> node,
@@ -46,9 +44,7 @@ public final class NodeCallback implements GroupCallback {
             DroppedGroups dropped,
             Tap tap,
             RaftObserver raft,
-            MemberId member,
-            boolean unknownTypes) {
-        this.unknownTypes = unknownTypes;
+            MemberId member) {
         this.node = node;
         this.removed = removed;
         this.events = events;
@@ -63,11 +59,6 @@ public final class NodeCallback implements GroupCallback {
         tap.saw(Routed.receivedBy(member, envelope));
         raft.saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
         return node.apply(envelope);
-    }
-
-    @Override
-    public boolean acceptsUnknownTypes() {
-        return unknownTypes;
     }
 
     @Override
@@ -86,11 +77,6 @@ public final class NodeCallback implements GroupCallback {
         if (link.slow()) {
             raft.slow(member, id);
         }
-    }
-
-    @Override
-    public void reportSnapshot(MemberId id, SnapshotStatus status) {
-        events.snapshot(id, status);
     }
 
     @Override

@@ -116,8 +116,7 @@ public final class Sidecar implements Service {
                 new DroppedGroups(told, this::later),
                 tap,
                 raft,
-                options.member(),
-                options.unknownTypes());
+                options.member());
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
                 folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
                 options.limits().snapshotBytes()));
@@ -209,6 +208,8 @@ public final class Sidecar implements Service {
                 .peerDialect(options.dialect())
                 .serverVersion(options.version())
                 .heartbeatCoalescing(options.heartbeatCoalescing())
+                .groups(true)
+                .unknownTypes(options.unknownTypes())
                 .closeTimeout(options.grace());
         options.limits().applyTo(config);
         boolean isPlain =

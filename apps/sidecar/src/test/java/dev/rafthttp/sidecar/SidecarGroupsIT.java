@@ -9,8 +9,8 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -313,7 +313,7 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     /** A node that notes all that it is told. */
-    private static final class Node implements GroupCallback {
+    private static final class Node implements RaftCallback {
         private final BlockingQueue<Object> told = new LinkedBlockingQueue<>();
 
         @Override

@@ -1,12 +1,12 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.support.Messages;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -52,10 +52,6 @@ final class GroupInbox {
     }
 
     void take(Envelope envelope) {
-        if (!(callback instanceof GroupCallback)) {
-            dropped(envelope, "the callback is no GroupCallback");
-            return;
-        }
         Sequence sequence = new Sequence(
                 envelope.peer(),
                 envelope.group(),
@@ -89,11 +85,10 @@ final class GroupInbox {
     }
 
     /** Returns null unless the node holds the message. */
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     private @Nullable CompletionStage<Void> give(Envelope envelope) {
         try {
-            CompletionStage<Void> taken = Objects.requireNonNull(((GroupCallback) callback).process(envelope));
-            return taken == RaftCallback.TAKEN ? null : taken;
+            CompletionStage<Void> taken = Objects.requireNonNull(callback.process(envelope));
+            return Stages.isDone(taken) ? null : taken;
         } catch (Exception failure) {
             failed(envelope, failure);
             return null;

@@ -2,7 +2,6 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
@@ -64,8 +63,8 @@ final class GroupReports {
         coalesce(peer, node -> node.reportUnreachable(peer));
     }
 
-    private void coalesce(Object subject, Consumer<GroupCallback> report) {
-        if (callback instanceof GroupCallback && waiting.add(subject)) {
+    private void coalesce(Object subject, Consumer<RaftCallback> report) {
+        if (waiting.add(subject)) {
             report(node -> {
                 waiting.remove(subject);
                 report.accept(node);
@@ -104,15 +103,13 @@ final class GroupReports {
         snapshots.stream().filter(isLost).toList().forEach(each -> each.ended(SnapshotStatus.FAILURE));
     }
 
-    private void report(Consumer<GroupCallback> report) {
-        if (callback instanceof GroupCallback node) {
-            executor.execute(() -> {
-                try {
-                    report.accept(node);
-                } catch (RuntimeException failure) {
-                    LOG.warn("a report about a group cannot be taken", failure);
-                }
-            });
-        }
+    private void report(Consumer<RaftCallback> report) {
+        executor.execute(() -> {
+            try {
+                report.accept(callback);
+            } catch (RuntimeException failure) {
+                LOG.warn("the callback failed to take a report", failure);
+            }
+        });
     }
 }

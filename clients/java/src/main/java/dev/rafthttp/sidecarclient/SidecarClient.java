@@ -2,7 +2,6 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
@@ -62,7 +61,7 @@ public final class SidecarClient implements AutoCloseable {
         GroupInbox groups = new GroupInbox(builder.callback, groupThread, OutgoingQueue.MAX_BYTES);
         sender = new SidecarSender(sidecar, reports);
         snapshots = new SidecarSnapshots(http, reports);
-        events = new SidecarEvents(sidecar, snapshots, reports, builder.callback, builder.progress);
+        events = new SidecarEvents(sidecar, reports, builder.callback, builder.progress);
         AtomicBoolean isRefused = new AtomicBoolean();
         Consumer<WrongSidecarException> refused = cause -> {
             if (isRefused.compareAndSet(false, true)) {
@@ -85,7 +84,7 @@ public final class SidecarClient implements AutoCloseable {
      * @param callback gets the messages in their order on one thread of the client, and the events on another. While
      *     {@link RaftCallback#process} blocks, no further message is read. If it throws, the exception is logged, and
      *     the next message follows. {@link RaftCallback#isIdRemoved} is never called, because the sidecar itself knows
-     *     the removed members. A {@link GroupCallback} also gets the messages of groups. A stage that it returns holds only that
+     *     the removed members. A stage that it returns for a message of a group holds only that
      *     group, which loses messages when more than 32 MiB wait for it
      */
     public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
@@ -103,19 +102,17 @@ public final class SidecarClient implements AutoCloseable {
      * or if 4,096 messages or 64 MiB wait for it. Neither blocks nor throws.
      */
     public void send(Message message) {
-        sender.send(message);
+        if (message.getTo() != 0) {
+            send(Envelope.of(message));
+        }
     }
 
     /**
      * Sends a message of one of many groups, as {@link #send(Message)} does. Each group has a queue of its own, and they share the
-     * connection by bytes. Drops, and the end of a MsgSnap, are reported as {@link GroupCallback} says.
+     * connection by bytes. Drops, and the end of a MsgSnap, are reported as {@link RaftCallback} says.
      */
     public void send(Envelope envelope) {
-        if (envelope.group() == Envelope.NO_GROUP) {
-            sender.send(envelope.message());
-        } else {
-            sender.send(envelope);
-        }
+        sender.send(envelope);
     }
 
     /** How many messages were dropped because there was no connection, or too many messages waited. */
@@ -137,20 +134,16 @@ public final class SidecarClient implements AutoCloseable {
      * @throws IOException if the sidecar refuses it, saying why, or is out of reach; or if the snapshot data cannot be read
      */
     public void sendSnapshot(Message message, InputStream snapshotData) throws IOException, InterruptedException {
-        sendSnapshot(ofNoGroup(message), snapshotData);
+        sendSnapshot(Envelope.of(message), snapshotData);
     }
 
     /**
      * Sends the snapshot of a group, as {@link #sendSnapshot(Message, InputStream)} does. Any number of threads may call it: eight
      * snapshots to a peer are posted at a time, and the other calls wait in their order. Whatever happens,
-     * {@link GroupCallback#reportSnapshot(Envelope, dev.rafthttp.SnapshotStatus)} is called once.
+     * {@link RaftCallback#reportSnapshot(Envelope, dev.rafthttp.SnapshotStatus)} is called once.
      */
     public void sendSnapshot(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
         snapshots.send(snapshot, snapshotData);
-    }
-
-    private static Envelope ofNoGroup(Message message) {
-        return new Envelope(new MemberId(message.getTo()), Envelope.NO_GROUP, message);
     }
 
     /**
@@ -160,7 +153,7 @@ public final class SidecarClient implements AutoCloseable {
      * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
      */
     public void sendSnapshotFile(Message message, String name) throws IOException, InterruptedException {
-        sendSnapshotFile(ofNoGroup(message), name);
+        sendSnapshotFile(Envelope.of(message), name);
     }
 
     /** The same in a group, as {@link #sendSnapshot(Envelope, InputStream)}. It waits while the sidecar has too many such files open. */

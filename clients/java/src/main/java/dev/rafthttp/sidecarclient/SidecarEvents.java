@@ -3,6 +3,7 @@ package dev.rafthttp.sidecarclient;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -31,7 +32,6 @@ final class SidecarEvents implements LongRequest.Attempt {
     private static final String LAST_EVENT_ID = "Last-Event-ID";
 
     private final OwnSidecar sidecar;
-    private final SidecarSnapshots snapshots;
     private final GroupReports groups;
     private final RaftCallback callback;
     private final Consumer<SnapshotEvent> progress;
@@ -44,12 +44,10 @@ final class SidecarEvents implements LongRequest.Attempt {
     /** @param callback told on the request's thread */
     SidecarEvents(
             OwnSidecar sidecar,
-            SidecarSnapshots snapshots,
             GroupReports groups,
             RaftCallback callback,
             Consumer<SnapshotEvent> progress) {
         this.sidecar = sidecar;
-        this.snapshots = snapshots;
         this.groups = groups;
         this.callback = callback;
         this.progress = progress;
@@ -94,9 +92,6 @@ final class SidecarEvents implements LongRequest.Attempt {
             case "snapshot-status" -> snapshotEnded(data);
             case "missed" -> groups.eventsLost();
             case "snapshot-progress" -> {
-                if (!text(data, "state").equals("sending")) {
-                    snapshots.ended(text(data, "id"));
-                }
                 progress.accept(SnapshotEvent.of(true, data));
             }
             case "snapshot-receiving" -> progress.accept(SnapshotEvent.of(false, data));
@@ -117,15 +112,10 @@ final class SidecarEvents implements LongRequest.Attempt {
 
     private void snapshotEnded(JsonObject data) {
         SnapshotStatus status = SnapshotStatus.valueOf(text(data, "status").toUpperCase(Locale.ROOT));
-        if (data.has("group")) {
-            groups.snapshotEnded(
-                    peer(data),
-                    Long.parseUnsignedLong(text(data, "group")),
-                    Long.parseUnsignedLong(text(data, "replica")),
-                    status);
-        } else {
-            callback.reportSnapshot(peer(data), status);
-        }
+        MemberId peer = peer(data);
+        long group = data.has("group") ? Long.parseUnsignedLong(text(data, "group")) : Envelope.NO_GROUP;
+        long replica = data.has("replica") ? Long.parseUnsignedLong(text(data, "replica")) : peer.value();
+        groups.snapshotEnded(peer, group, replica, status);
     }
 
     /**
@@ -136,7 +126,6 @@ final class SidecarEvents implements LongRequest.Attempt {
         if (run != null && !run.equals(newRun)) {
             LOG.info("the sidecar at {} was started again: run {} after run {}", sidecar, newRun, run);
             groups.eventsLost();
-            snapshots.takeLost().forEach(peer -> callback.reportSnapshot(peer, SnapshotStatus.FAILURE));
         }
         run = newRun;
     }

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,14 +45,11 @@ final class SidecarReader implements LongRequest.Attempt, NodeFrameDecoder.Sink 
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // The constant that means that there is nothing to wait for.
     public boolean message(Message message, int encodedBytes) {
         try {
-            CompletionStage<Void> taken = callback.process(message);
-            if (taken != RaftCallback.TAKEN) {
-                // The thread belongs to the reader, and may wait.
-                taken.toCompletableFuture().get();
-            }
+            // The thread belongs to the reader, and may wait.
+            Envelope envelope = new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message);
+            callback.process(envelope).toCompletableFuture().get();
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         } catch (Exception failure) {

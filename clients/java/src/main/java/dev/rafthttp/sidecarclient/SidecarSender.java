@@ -3,7 +3,6 @@ package dev.rafthttp.sidecarclient;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
@@ -44,20 +43,16 @@ final class SidecarSender implements LongRequest.Attempt {
         queue.close();
     }
 
-    /** Sends a message. Drops it if there is no connection, or too many messages wait. Any thread. */
-    void send(Message message) {
-        count(queue.offer(message));
-    }
-
-    /** The same for a message of a group, whose drop is also reported. */
+    /** Sends a message. Drops and reports it if there is no connection, or too many messages wait. Any thread. */
     void send(Envelope envelope) {
         GroupReports.Sent snapshot =
                 envelope.message().getType() == MessageType.MsgSnap ? reports.sending(envelope, false) : null;
-        OutgoingQueue.Fate fate = queue.offer(envelope);
+        OutgoingQueue.Fate fate =
+                envelope.group() == Envelope.NO_GROUP ? queue.offer(envelope.message()) : queue.offer(envelope);
         count(fate);
-        if (fate == OutgoingQueue.Fate.FULL) {
+        if (fate == OutgoingQueue.Fate.FULL && envelope.group() != Envelope.NO_GROUP) {
             reports.dropped(envelope.peer(), envelope.group(), DropReason.QUEUE_FULL);
-        } else if (fate == OutgoingQueue.Fate.CLOSED) {
+        } else if (fate != OutgoingQueue.Fate.TAKEN) {
             reports.unreachable(envelope.peer());
         }
         if (snapshot != null && fate != OutgoingQueue.Fate.TAKEN) {

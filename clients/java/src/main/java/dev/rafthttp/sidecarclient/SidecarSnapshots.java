@@ -5,7 +5,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import java.io.IOException;
@@ -13,11 +12,8 @@ import java.io.InputStream;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.client.ContentResponse;
@@ -40,23 +36,7 @@ final class SidecarSnapshots {
     private final GroupReports reports;
 
     /** For each peer, so that a slow one delays no other. */
-    private final Map<MemberId, Semaphore> postsOfGroups = new ConcurrentHashMap<>();
-
-    /** Snapshots of no group that were posted and have not ended. */
-    private final Collection<Posted> inFlight = new ConcurrentLinkedQueue<>();
-
-    /**
-     * A snapshot that was posted.
-     *
-     * @param id the ID that it has in events
-     */
-    private record Posted(String id, MemberId peer) {
-        static Posted of(Message message) {
-            MemberId peer = new MemberId(message.getTo());
-            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            return new Posted(peer + "-" + name(Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex()), peer);
-        }
-    }
+    private final Map<MemberId, Semaphore> posts = new ConcurrentHashMap<>();
 
     SidecarSnapshots(SidecarHttp http, GroupReports reports) {
         this.reports = reports;
@@ -88,14 +68,8 @@ final class SidecarSnapshots {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
         try (snapshotData) {
-            if (snapshot.group() == Envelope.NO_GROUP) {
-                Posted posted = Posted.of(message);
-                inFlight.add(posted);
-                check(() -> post(path, snapshot, snapshotData), () -> inFlight.remove(posted));
-            } else {
-                GroupReports.Sent sent = reports.sending(snapshot, true);
-                check(() -> postInTurn(path, snapshot, snapshotData), () -> sent.ended(SnapshotStatus.FAILURE));
-            }
+            GroupReports.Sent sent = reports.sending(snapshot, true);
+            check(() -> postInTurn(path, snapshot, snapshotData), () -> sent.ended(SnapshotStatus.FAILURE));
         }
     }
 
@@ -122,7 +96,7 @@ final class SidecarSnapshots {
 
     private SidecarPost.Outcome postInTurn(String path, Envelope snapshot, InputStream snapshotData)
             throws IOException, InterruptedException {
-        Semaphore turns = postsOfGroups.computeIfAbsent(snapshot.peer(), any -> new Semaphore(MAX_POSTS_TO_PEER, true));
+        Semaphore turns = posts.computeIfAbsent(snapshot.peer(), any -> new Semaphore(MAX_POSTS_TO_PEER, true));
         turns.acquire();
         try {
             SidecarPost.Outcome response = post(path, snapshot, snapshotData);
@@ -206,16 +180,5 @@ final class SidecarSnapshots {
     private static String name(long group, long term, long index) {
         return (group == Envelope.NO_GROUP ? "" : Long.toUnsignedString(group) + "-") + Long.toUnsignedString(term)
                 + "-" + Long.toUnsignedString(index);
-    }
-
-    /** To be called when the sidecar has reported the end of a snapshot. */
-    void ended(String id) {
-        inFlight.stream().filter(each -> each.id().equals(id)).findFirst().ifPresent(inFlight::remove);
-    }
-
-    /** Takes the snapshots whose end the sidecar will not report, because it was restarted. Returns their peers. */
-    List<MemberId> takeLost() {
-        List<Posted> lost = List.copyOf(inFlight);
-        return lost.stream().filter(inFlight::remove).map(Posted::peer).toList();
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
@@ -19,7 +18,7 @@ class GroupInboxTest {
     private final List<Long> taken = new ArrayList<>();
 
     /** Holds the message with index 1. */
-    private final GroupCallback node = envelope -> {
+    private final RaftCallback node = envelope -> {
         taken.add(envelope.message().getIndex());
         return envelope.message().getIndex() == 1 ? held : RaftCallback.TAKEN;
     };

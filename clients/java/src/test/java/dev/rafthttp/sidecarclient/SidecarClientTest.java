@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -274,6 +275,7 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.active = List.of(B);
         SidecarClient client = connected(tcp);
+        client.send(snapshot(1).toBuilder().setTo(0xd).build());
         assertThat(client.isReachable(B)).isTrue();
         assertThat(client.isReachable(C)).isFalse();
 
@@ -309,7 +311,7 @@ class SidecarClientTest {
                         """);
 
         await().atMost(LIMIT).until(() -> raft.reports.size() == 3);
-        assertThat(raft.reports).containsExactly("unreachable b", "snapshot d FAILURE", "removed no more");
+        assertThat(raft.reports).containsExactlyInAnyOrder("unreachable b", "snapshot d FAILURE", "removed no more");
         assertThat(client.isReachable(B)).isFalse();
         assertThat(client.isReachable(C)).isTrue();
     }
@@ -482,7 +484,8 @@ class SidecarClientTest {
         private final Queue<String> reports = new ConcurrentLinkedQueue<>();
 
         @Override
-        public CompletionStage<Void> process(Message message) {
+        public CompletionStage<Void> process(Envelope envelope) {
+            Message message = envelope.message();
             if (message.getType() == MessageType.MsgHup) {
                 throw new IllegalArgumentException("no MicroRaft message stands for it");
             }
@@ -501,8 +504,8 @@ class SidecarClientTest {
         }
 
         @Override
-        public void reportSnapshot(MemberId id, SnapshotStatus status) {
-            reports.add("snapshot " + id + " " + status);
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+            reports.add("snapshot " + snapshot.peer() + " " + status);
         }
 
         @Override

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
@@ -33,8 +35,9 @@ class SidecarSnapshotsIT {
     private final URI address = FreeUrls.next();
     private final ScriptedSidecar sidecar = new ScriptedSidecar(address);
     private final SidecarHttp http = new SidecarHttp(address, Optional.empty(), Optional.empty());
-    private final SidecarSnapshots snapshots =
-            new SidecarSnapshots(http, new GroupReports(message -> RaftCallback.TAKEN, Runnable::run));
+    private final RecordingCallback raft = new RecordingCallback();
+    private final GroupReports reports = new GroupReports(raft, Runnable::run);
+    private final SidecarSnapshots snapshots = new SidecarSnapshots(http, reports);
     private final byte[] snapshotData = new byte[3_000_000];
 
     @BeforeEach
@@ -57,8 +60,7 @@ class SidecarSnapshotsIT {
         expected.writeBytes(SidecarClientTest.frames(List.of(MESSAGE)));
         expected.writeBytes(snapshotData);
         assertThat(taken()).hasValue(expected.toByteArray());
-        assertThat(snapshots.takeLost()).as("whose end is to come").hasSize(1);
-        assertThat(snapshots.takeLost()).isEmpty();
+        assertReportIsPending();
     }
 
     @ParameterizedTest
@@ -70,7 +72,7 @@ class SidecarSnapshotsIT {
         assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless()))
                 .isInstanceOf(IOException.class)
                 .hasMessage("it responded with " + status + ": {\"error\":\"as the test says\"}");
-        assertThat(snapshots.takeLost()).as("nothing will be told of it").isEmpty();
+        assertThat(raft.snapshots()).extracting(SnapshotReport::status).containsExactly(SnapshotStatus.FAILURE);
     }
 
     @Test
@@ -80,7 +82,7 @@ class SidecarSnapshotsIT {
 
         assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless())).hasMessageContaining("502");
 
-        assertThat(snapshots.takeLost()).hasSize(1);
+        assertReportIsPending();
     }
 
     @Test
@@ -112,6 +114,13 @@ class SidecarSnapshotsIT {
         sidecar.close();
 
         assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless())).isInstanceOf(IOException.class);
+    }
+
+    private void assertReportIsPending() {
+        assertThat(raft.snapshots()).isEmpty();
+        reports.eventsLost();
+        reports.eventsLost();
+        assertThat(raft.snapshots()).hasSize(1);
     }
 
     /** A body as the sidecar saw it; empty, if it was cut off. */

@@ -77,9 +77,9 @@ final class GroupReplica {
     }
 
     /** Ignores a message for an earlier or later replica of the group on this member: MicroRaft would take it as its own. */
-    void process(Message message) throws IOException {
-        if (message.getTo() == id()) {
-            callback.process(message);
+    void process(Envelope envelope) throws IOException {
+        if (envelope.message().getTo() == id()) {
+            callback.process(envelope);
         }
     }
 

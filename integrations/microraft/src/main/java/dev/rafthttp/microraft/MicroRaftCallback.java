@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -71,7 +72,11 @@ public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
      * @throws IllegalStateException if no node is attached
      */
     @Override
-    public CompletionStage<Void> process(Message message) throws IOException {
+    public CompletionStage<Void> process(Envelope envelope) throws IOException {
+        return process(envelope.message());
+    }
+
+    private CompletionStage<Void> process(Message message) throws IOException {
         RaftNode target = node();
         // Not in attach: a scheduled task would start the thread of a node that may never run.
         if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
@@ -109,8 +114,8 @@ public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
 
     /** Only logs, because a member asks again for a chunk that does not arrive. */
     @Override
-    public void reportSnapshot(MemberId id, SnapshotStatus status) {
-        LOG.debug("member {}: snapshot chunk to member {}: {}", member, id, status);
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+        LOG.debug("member {}: snapshot chunk to member {}: {}", member, snapshot.peer(), status);
     }
 
     /** Terminates the node. */

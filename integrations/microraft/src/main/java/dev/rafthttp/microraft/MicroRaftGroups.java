@@ -2,8 +2,8 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -75,6 +75,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         Receiver receiver = new Receiver();
         JettyRaftTransport.Builder options = JettyRaftTransport.builder(id, builder.cluster)
                 .peerUrls(builder.local.urls())
+                .groups(true)
                 .snapshotReceiver(receiver)
                 .snapshotUploads(new FileSnapshotStore(uploads.path()));
         builder.listen.andThen(builder.transportOptions).accept(options);
@@ -202,7 +203,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /** Takes what the transport receives. It needs no reports, because MicroRaft repeats what gets no response. */
-    private final class Receiver implements GroupCallback, SnapshotReceiver {
+    private final class Receiver implements RaftCallback, SnapshotReceiver {
         @Override
         public CompletionStage<Void> process(Envelope envelope) throws IOException {
             check(envelope);
@@ -211,7 +212,7 @@ public final class MicroRaftGroups implements AutoCloseable {
                 replica = askHandler(envelope);
             }
             if (replica != null) {
-                replica.process(envelope.message());
+                replica.process(envelope);
             }
             return TAKEN;
         }

@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -67,11 +68,11 @@ class ElectionWatchTest {
         node.start().join();
         node.terminate().join();
 
-        assertThatCode(() -> callback.process(HEARTBEAT)).doesNotThrowAnyException();
+        assertThatCode(() -> process(HEARTBEAT)).doesNotThrowAnyException();
     }
 
     private void hearFromLeaderAndAwaitPreVote() throws IOException {
-        callback.process(HEARTBEAT);
+        process(HEARTBEAT);
         // The report is made on the node's thread, after the heartbeat.
         node.getReport().join();
         sent.clear();
@@ -96,5 +97,9 @@ class ElectionWatchTest {
         public Object getNewTermOperation() {
             return "";
         }
+    }
+
+    private void process(Message message) throws IOException {
+        callback.process(new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message));
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
@@ -14,6 +15,7 @@ import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.report.RaftTerm;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +41,7 @@ class MicroRaftCallbackTest {
         RaftMessage vote = random.vote(true);
         callback.attach(node());
 
-        callback.process(mapping.write(new MemberEndpoint(ONE), vote));
+        process(mapping.write(new MemberEndpoint(ONE), vote));
 
         assertThat(calls)
                 .singleElement()
@@ -55,7 +57,7 @@ class MicroRaftCallbackTest {
         term = rejection.getTerm();
         callback.attach(node());
 
-        callback.process(message.toBuilder().setIndex(25).build());
+        process(message.toBuilder().setIndex(25).build());
 
         assertThat(calls)
                 .extracting(call -> ((AppendEntriesFailureResponse) call).getExpectedNextIndex())
@@ -73,7 +75,7 @@ class MicroRaftCallbackTest {
         term = rejection.getTerm() + 1;
         callback.attach(node());
 
-        callback.process(mapping.write(new MemberEndpoint(ONE), rejection).toBuilder()
+        process(mapping.write(new MemberEndpoint(ONE), rejection).toBuilder()
                 .setIndex(25)
                 .build());
 
@@ -87,9 +89,9 @@ class MicroRaftCallbackTest {
         term = rejection.getTerm();
         callback.attach(node());
 
-        callback.process(message);
-        callback.process(message.toBuilder().setIndex(40).build());
-        callback.process(message.toBuilder().setIndex(25).build());
+        process(message);
+        process(message.toBuilder().setIndex(40).build());
+        process(message.toBuilder().setIndex(25).build());
 
         assertThat(calls)
                 .extracting(call -> ((AppendEntriesFailureResponse) call).getExpectedNextIndex())
@@ -103,7 +105,7 @@ class MicroRaftCallbackTest {
         term = rejection.getTerm();
         callback.attach(node());
 
-        callback.process(message.toBuilder().setIndex(1).build());
+        process(message.toBuilder().setIndex(1).build());
 
         assertThat(calls).hasSize(Rejections.MOST + 1);
     }
@@ -114,7 +116,7 @@ class MicroRaftCallbackTest {
         Message proposal =
                 Message.newBuilder().setType(MessageType.MsgProp).setFrom(2).build();
 
-        assertThatThrownBy(() -> callback.process(proposal)).hasMessageContaining("MsgProp");
+        assertThatThrownBy(() -> process(proposal)).hasMessageContaining("MsgProp");
         assertThat(calls).isEmpty();
     }
 
@@ -122,7 +124,7 @@ class MicroRaftCallbackTest {
     void shouldSaySoWhenNoNodeIsAttached() {
         Message vote = mapping.write(new MemberEndpoint(ONE), random.vote(true));
 
-        assertThatThrownBy(() -> callback.process(vote))
+        assertThatThrownBy(() -> process(vote))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("member 1");
     }
@@ -169,5 +171,9 @@ class MicroRaftCallbackTest {
                 RaftTerm.class.getClassLoader(),
                 new Class<?>[] {RaftTerm.class},
                 (proxy, method, arguments) -> method.getName().equals("getTerm") ? term : new MemberEndpoint(ONE));
+    }
+
+    private void process(Message message) throws IOException {
+        callback.process(new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message));
     }
 }

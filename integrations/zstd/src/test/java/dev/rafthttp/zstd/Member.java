@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -98,8 +99,8 @@ final class Member implements RaftCallback, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Void> process(Message message) {
-        received.add(message);
+    public CompletionStage<Void> process(Envelope envelope) {
+        received.add(envelope.message());
         return TAKEN;
     }
 

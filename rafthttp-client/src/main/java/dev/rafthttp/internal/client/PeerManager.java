@@ -182,34 +182,6 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public void send(Message message) {
-        offer(message);
-    }
-
-    @Override
-    public void send(List<Message> messages) {
-        PeerTable table = peers;
-        try {
-            for (Message message : messages) {
-                PeerConnections to = table.find(message.getTo());
-                if (to == null) {
-                    droppedForUnknown(message);
-                } else {
-                    to.peer().enqueue(message);
-                }
-            }
-        } finally {
-            // Only the first flush of a lane has anything to do.
-            for (Message message : messages) {
-                PeerConnections to = message == null ? null : table.find(message.getTo());
-                if (to != null) {
-                    to.peer().flush(message.getType());
-                }
-            }
-        }
-    }
-
-    @Override
     public void send(Envelope envelope) {
         if (enqueue(envelope)) {
             flush(envelope);
@@ -485,16 +457,6 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public void removeAllPeers() {
-        List<PeerConnections> all;
-        synchronized (this) {
-            all = peers.all();
-            peers = PeerTable.EMPTY;
-        }
-        all.forEach(PeerConnections::close);
-    }
-
-    @Override
     public Optional<Instant> activeSince(MemberId id) {
         return Optional.ofNullable(connections(id)).map(PeerConnections::peer).flatMap(Peer::activeSince);
     }
@@ -512,18 +474,8 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public void pause() {
-        peers.all().forEach(each -> each.peer().setPaused(true));
-    }
-
-    @Override
     public void resume(MemberId id) {
         peer(id).setPaused(false);
-    }
-
-    @Override
-    public void resume() {
-        peers.all().forEach(each -> each.peer().setPaused(false));
     }
 
     private Peer peer(MemberId id) {

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -103,8 +104,8 @@ class HttpPosterIT {
         });
         start(config(), peer.url());
 
-        manager.send(
-                IntStream.range(0, 4 + 64 + 10).mapToObj(Transports::heartbeat).toList());
+        manager.sendAll(
+                IntStream.range(0, 4 + 64 + 10).mapToObj(Transports::heartbeat).map(Envelope::of).toList());
 
         await().until(() -> inFlight.get() == 4);
         assertThat(lane(manager, Lane.PIPELINE).queuedMessages()).isEqualTo(64);

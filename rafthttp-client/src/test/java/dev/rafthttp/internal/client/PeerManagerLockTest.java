@@ -51,7 +51,6 @@ class PeerManagerLockTest {
 
     private enum Change {
         REMOVE_ONE(manager -> manager.removePeer(REMOTE)),
-        REMOVE_ALL(PeerManager::removeAllPeers),
         CLOSE(PeerManager::close);
 
         private final Consumer<PeerManager> change;

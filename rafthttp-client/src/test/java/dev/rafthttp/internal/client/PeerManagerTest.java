@@ -245,17 +245,6 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldForgetEveryPeerWhenAllAreRemoved() {
-        startAttached();
-        manager.addRemote(OTHER, List.of(NOWHERE));
-
-        manager.removeAllPeers();
-
-        assertThat(manager.status().peers()).isEmpty();
-        await().until(() -> peer.open() == 0);
-    }
-
-    @Test
     void shouldReachARemoteByThePipelineOnly() {
         peer.respond(POST, NO_CONTENT);
         peer.acceptStreams();
@@ -395,9 +384,9 @@ class PeerManagerTest {
         assertThat(peer(manager).paused()).isTrue();
         manager.resume(REMOTE);
         manager.send(heartbeat(2));
-        manager.pause();
+        manager.pause(REMOTE);
         manager.send(heartbeat(3));
-        manager.resume();
+        manager.resume(REMOTE);
         manager.send(heartbeat(4));
 
         await().until(() -> messages.messages().equals(List.of(heartbeat(2), heartbeat(4))));
@@ -495,10 +484,7 @@ class PeerManagerTest {
         manager.addPeer(OTHER, List.of(NOWHERE));
         manager.addRemote(OTHER, List.of(NOWHERE));
         manager.registry().introduced(OTHER, "http://10.0.0.2:2380");
-        manager.pause();
-        manager.resume();
         manager.removePeer(REMOTE);
-        manager.removeAllPeers();
 
         assertThat(manager.status().peers()).isEmpty();
         assertThat(manager.activePeers()).isZero();

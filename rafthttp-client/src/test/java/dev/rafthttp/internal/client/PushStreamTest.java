@@ -10,6 +10,7 @@ import static dev.rafthttp.internal.client.Transports.lane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -126,8 +128,8 @@ class PushStreamTest {
         List<Message> sentHeartbeats =
                 LongStream.range(0, 500).mapToObj(Transports::heartbeat).toList();
 
-        manager.send(sentApps);
-        manager.send(sentHeartbeats);
+        manager.sendAll(sentApps.stream().map(Envelope::of).toList());
+        manager.sendAll(sentHeartbeats.stream().map(Envelope::of).toList());
 
         await().untilAsserted(() -> assertThat(apps.messages()).isEqualTo(sentApps));
         await().untilAsserted(() -> assertThat(messages.messages()).isEqualTo(sentHeartbeats));
@@ -166,7 +168,7 @@ class PushStreamTest {
         peer.awaitStream(Lane.MESSAGE);
         awaitAttached();
 
-        manager.send(LongStream.range(0, 20).mapToObj(Transports::heartbeat).toList());
+        manager.sendAll(LongStream.range(0, 20).mapToObj(Transports::heartbeat).map(Envelope::of).toList());
 
         await().until(() -> lane(manager, Lane.MESSAGE).delivered() == 20);
         await().until(() -> lane(manager, Lane.MESSAGE).roundTripP50Nanos() > 0);
@@ -180,7 +182,7 @@ class PushStreamTest {
         ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
         messages.beSilent();
         awaitAttached();
-        manager.send(LongStream.range(0, 10).mapToObj(Transports::heartbeat).toList());
+        manager.sendAll(LongStream.range(0, 10).mapToObj(Transports::heartbeat).map(Envelope::of).toList());
         await().until(() -> messages.messages().size() == 10);
 
         messages.respond(new byte[5]);
@@ -258,12 +260,12 @@ class PushStreamTest {
         start(config());
         ScriptedStream first = peer.awaitStream(Lane.MSGAPP);
         awaitAttached();
-        manager.send(List.of(app(1), app(2), app(3)));
+        manager.sendAll(Stream.of(app(1), app(2), app(3)).map(Envelope::of).toList());
         await().until(() -> first.messages().size() == 3);
 
         peer.cut();
         ScriptedStream second = peer.awaitStream(Lane.MSGAPP);
-        manager.send(List.of(app(4), app(5)));
+        manager.sendAll(Stream.of(app(4), app(5)).map(Envelope::of).toList());
 
         // A decoder that begins at (0, 0) would make other messages of frames that go on from the first stream.
         await().until(() -> second.messages().equals(List.of(app(4), app(5))));

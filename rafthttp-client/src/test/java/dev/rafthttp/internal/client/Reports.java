@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.raftpb.Message;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -19,8 +19,8 @@ final class Reports implements RaftCallback {
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
 
     @Override
-    public CompletionStage<Void> process(Message message) {
-        throw new AssertionError("the outbound half received " + message);
+    public CompletionStage<Void> process(Envelope envelope) {
+        throw new AssertionError("the outbound half received " + envelope.message());
     }
 
     @Override
@@ -35,7 +35,7 @@ final class Reports implements RaftCallback {
     }
 
     @Override
-    public void reportSnapshot(MemberId id, SnapshotStatus status) {
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         threads.add(Thread.currentThread());
         snapshots.add(status);
     }

@@ -54,6 +54,8 @@ public record TransportConfig(
         Duration probeInterval,
         Duration slowDelay,
         Duration heartbeatCoalescing,
+        boolean groups,
+        boolean unknownTypes,
         Duration snapshotTimeout,
         long snapshotRate,
         int concurrentSnapshots,
@@ -245,6 +247,8 @@ public record TransportConfig(
         private Duration probeInterval = Duration.ofSeconds(3);
         private Duration slowDelay = Duration.ofMillis(40);
         private Duration heartbeatCoalescing = Duration.ZERO;
+        private boolean groups;
+        private boolean unknownTypes;
         private Duration snapshotTimeout = Duration.ofSeconds(30);
         private long snapshotRate;
         private int concurrentSnapshots = 4;
@@ -365,6 +369,16 @@ public record TransportConfig(
 
         public Builder slowDelay(Duration longer) {
             this.slowDelay = longer;
+            return this;
+        }
+
+        public Builder groups(boolean enabled) {
+            this.groups = enabled;
+            return this;
+        }
+
+        public Builder unknownTypes(boolean enabled) {
+            this.unknownTypes = enabled;
             return this;
         }
 
@@ -500,6 +514,8 @@ public record TransportConfig(
                     probeInterval,
                     slowDelay,
                     heartbeatCoalescing,
+                    groups,
+                    unknownTypes,
                     snapshotTimeout,
                     snapshotRate,
                     concurrentSnapshots,

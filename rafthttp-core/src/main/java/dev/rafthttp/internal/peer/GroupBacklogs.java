@@ -3,12 +3,12 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.util.LongMap;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Stages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -125,7 +125,6 @@ final class GroupBacklogs {
     }
 
     /** @param frameBytes 0 if the message is a repeated one, which takes no new memory */
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     Result take(Envelope envelope, int frameBytes, AtomicLong delivered) {
         if (!inbox.admits(lane, envelope)) {
             return Result.DROPPED;
@@ -139,7 +138,7 @@ final class GroupBacklogs {
             return Result.DROPPED;
         }
         CompletionStage<Void> taken = inbox.process(lane, envelope);
-        if (taken == RaftCallback.TAKEN) {
+        if (Stages.isDone(taken)) {
             return Result.TAKEN;
         }
         await(taken, Objects.requireNonNull(append(envelope, frameBytes, delivered, true)));
@@ -196,7 +195,6 @@ final class GroupBacklogs {
     }
 
     /** Raft has taken the first message of a backlog. */
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     private void workOff(Backlog backlog) {
         for (int i = 0; i < TURN_MESSAGES; i++) {
             Envelope next = removeFirst(backlog);
@@ -204,7 +202,7 @@ final class GroupBacklogs {
                 return;
             }
             CompletionStage<Void> taken = inbox.processLate(lane, next);
-            if (taken != RaftCallback.TAKEN) {
+            if (!Stages.isDone(taken)) {
                 await(taken, backlog);
                 return;
             }

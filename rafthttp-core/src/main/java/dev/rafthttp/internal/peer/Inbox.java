@@ -2,7 +2,6 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
@@ -12,6 +11,7 @@ import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Objects;
@@ -27,7 +27,6 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
     private static final String NO_STAGE = "process returned null: expected TAKEN or a stage";
 
     private final RaftCallback callback;
-    private final @Nullable GroupCallback groups;
     private final MemberId peer;
     private final PeerStats stats;
     private final MessageRules rules;
@@ -41,10 +40,9 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      */
     public Inbox(MemberId peer, TransportConfig config, RaftCallback callback, Executor executor, PeerStats stats) {
         this.callback = callback;
-        this.groups = callback instanceof GroupCallback many ? many : null;
         this.peer = peer;
         this.stats = stats;
-        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
+        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, config.unknownTypes());
         this.proposals = new ProposalQueue(config.queueMessages(), config.queueBytes(), executor, this);
     }
 
@@ -95,16 +93,15 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      *
      * @throws Error if Raft threw it, which must end the stream
      */
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     CompletionStage<Void> process(Lane lane, Envelope envelope) {
         Message m = envelope.message();
         CompletionStage<Void> taken;
         try {
-            taken = Objects.requireNonNull(Objects.requireNonNull(groups).process(envelope), NO_STAGE);
+            taken = Objects.requireNonNull(callback.process(envelope), NO_STAGE);
         } catch (Exception | Error e) {
             return failed(lane, m, e);
         }
-        return taken == RaftCallback.TAKEN
+        return Stages.isDone(taken)
                 ? taken
                 : taken.whenComplete((done, failure) -> {
                     if (failure != null) {
@@ -135,12 +132,11 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      * @return as {@link RaftCallback#process}
      * @throws Exception if Raft threw it, or if the peer is paused
      */
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     public CompletionStage<Void> takePost(Message m) throws Exception {
         acceptPost(m);
         try {
             CompletionStage<Void> taken = process(callback, m, peer);
-            return taken == RaftCallback.TAKEN
+            return Stages.isDone(taken)
                     ? taken
                     : taken.whenComplete((done, failure) -> {
                         if (failure != null) {
@@ -203,10 +199,9 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      * @throws Exception if Raft threw it
      */
     public static CompletionStage<Void> process(RaftCallback raft, Message m, MemberId sender) throws Exception {
-        return Objects.requireNonNull(raft.process(m, sender), NO_STAGE);
+        return Objects.requireNonNull(raft.process(new Envelope(sender, Envelope.NO_GROUP, m)), NO_STAGE);
     }
 
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     private CompletionStage<Void> process(Lane lane, Message m) {
         CompletionStage<Void> taken;
         try {
@@ -214,7 +209,7 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
         } catch (Exception | Error e) {
             return failed(lane, m, e);
         }
-        return taken == RaftCallback.TAKEN
+        return Stages.isDone(taken)
                 ? taken
                 : taken.exceptionallyCompose(failure -> failed(lane, m, Failures.cause(failure)));
     }

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -61,11 +60,6 @@ public record PeerEnvironment(
                         Stream.concat(Stream.of(coupler), listeners.stream()).toList(), scheduler),
                 coupler,
                 received);
-    }
-
-    /** Whether the Raft node takes the messages of groups. */
-    public boolean takesGroups() {
-        return callback instanceof GroupCallback;
     }
 
     /** The etcd version that is announced to peers. In a relay it may change. */

@@ -5,6 +5,7 @@ import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -62,7 +63,6 @@ final class ProposalQueue {
     }
 
     /** Gives Raft the proposals that wait. Returns true if it has not taken one yet. */
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     private boolean step() {
         for (Message next = queue.poll(); next != null; next = queue.poll()) {
             queue.release();
@@ -71,7 +71,7 @@ final class ProposalQueue {
                 continue;
             }
             CompletionStage<Void> taken = recipient.process(next);
-            if (taken != RaftCallback.TAKEN) {
+            if (!Stages.isDone(taken)) {
                 // Not on the thread that completes the stage, which is Raft's.
                 taken.whenComplete((done, failure) -> mailbox.executeLater(flusher::resume));
                 return true;

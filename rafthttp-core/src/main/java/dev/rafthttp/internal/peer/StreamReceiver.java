@@ -16,6 +16,7 @@ import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
@@ -370,7 +371,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // TAKEN is a constant
     public boolean message(Message message, int encodedBytes) {
         failIfClosed();
         CompletionStage<Void> taken = taker.take(type.lane(), message);
@@ -379,7 +379,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             return true;
         }
         received.add(message.getType(), encodedBytes);
-        if (taken == RaftCallback.TAKEN) {
+        if (Stages.isDone(taken)) {
             increment(delivered);
             return true;
         }

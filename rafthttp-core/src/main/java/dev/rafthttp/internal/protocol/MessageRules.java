@@ -38,7 +38,7 @@ public final class MessageRules {
      * @param local the member that sends or receives the messages
      * @param removed whether a member has been removed from the cluster, as {@code RaftCallback.isIdRemoved}. Must not
      *     block
-     * @param allowsUnknownTypes as {@code RaftCallback.acceptsUnknownTypes}
+     * @param allowsUnknownTypes whether a type with an unknown number passes
      */
     public MessageRules(MemberId local, Predicate<MemberId> removed, boolean allowsUnknownTypes) {
         this.allowsUnknownTypes = allowsUnknownTypes;

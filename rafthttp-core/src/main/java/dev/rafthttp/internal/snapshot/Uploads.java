@@ -161,7 +161,7 @@ public final class Uploads {
                     "peer " + sender.id() + (sender.isClosed() ? " has been removed" : " is paused"));
         }
         Offer offer = (Offer) request;
-        if (offer.group() != Envelope.NO_GROUP && !environment.takesGroups()) {
+        if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {
             throw new UploadRefusedException(
                     Refusal.INVALID_UPLOAD,
                     "it is" + LogText.ofGroup(offer.group()) + ", and this member takes no groups");

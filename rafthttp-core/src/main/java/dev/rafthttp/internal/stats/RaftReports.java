@@ -2,7 +2,6 @@ package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
@@ -67,20 +66,18 @@ public final class RaftReports {
     public void snapshot(Envelope snapshot, SnapshotStatus status) {
         String what = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer() + " ended with "
                 + status;
-        if (snapshot.group() == Envelope.NO_GROUP) {
-            report(what, () -> raft.reportSnapshot(snapshot.peer(), status));
-        } else if (raft instanceof GroupCallback groups) {
-            reportInTurn(what, () -> groups.reportSnapshot(snapshot, status));
-        }
+        // Thousands of groups can end their snapshots at once, and must not take a thread each.
+        (snapshot.group() == Envelope.NO_GROUP ? executor : inTurn)
+                .execute(() -> run(what, () -> raft.reportSnapshot(snapshot, status)));
     }
 
     /** A message of a group was dropped. Nothing is added while an equal report waits. */
     public void dropped(MemberId peer, long group, DropReason reason) {
         Drop drop = new Drop(peer, group, reason);
-        if (raft instanceof GroupCallback groups && waitingDrops.add(drop)) {
+        if (waitingDrops.add(drop)) {
             reportInTurn("messages" + LogText.ofGroup(group) + " to peer " + peer + " were dropped", () -> {
                 waitingDrops.remove(drop);
-                groups.reportDropped(peer, group, reason);
+                raft.reportDropped(peer, group, reason);
             });
         }
     }

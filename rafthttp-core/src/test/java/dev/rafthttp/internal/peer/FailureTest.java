@@ -401,10 +401,6 @@ class FailureTest {
         PeerEnvironment usual = fixture.environment();
         RaftCallback raft = RaftCallback.class.cast(Proxy.newProxyInstance(
                 FailureTest.class.getClassLoader(), new Class<?>[] {RaftCallback.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("acceptsUnknownTypes")) {
-                        // Asked when the peer is created.
-                        return false;
-                    }
                     told.add(method.getName());
                     throw failure;
                 }));

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerUnreachableException;
@@ -398,11 +397,8 @@ class PeerReceiveTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
-        if (asks) {
-            bench.raft.acceptUnknownTypes();
-        }
-        Peer peer = new Peer(
-                bench.fixture.environment(), PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, bench.poster);
+        PeerBench bench = new PeerBench(config -> config.unknownTypes(asks), false);
+        Peer peer = bench.peer;
         StreamReceiver receiver = peer.accept(StreamType.MESSAGE, new ScriptedInbound(), PeerBench.MAX_SILENCE);
         // Type 99.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});

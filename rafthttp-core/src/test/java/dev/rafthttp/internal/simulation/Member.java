@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.GroupCallback;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** One process of a member, from its start until it ends: its links, and a Raft node that is slow at times. */
-final class Member implements GroupCallback {
+final class Member implements RaftCallback {
 
     /** The group whose Raft takes nothing while {@link #stall} is incomplete. */
     static final long STALLED_GROUP = 1;
@@ -192,8 +192,10 @@ final class Member implements GroupCallback {
     }
 
     @Override
-    public void reportSnapshot(MemberId peer, SnapshotStatus status) {
-        snapshots.reported(this, peer, status);
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+        if (snapshot.group() == Envelope.NO_GROUP) {
+            snapshots.reported(this, snapshot.peer(), status);
+        }
     }
 
     @Override

@@ -204,6 +204,7 @@ final class Simulation {
                 .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
                 .pipeline(1 + world.random.nextInt(4), 8)
                 .checksums(world.anyOf(List.of(Checksums.values())))
+                .groups(true)
                 .maxMessageBytes(1 << 20)
                 .maxPostBytes(128 << 10)
                 .snapshotTimeout(Duration.ofMillis(2_400))

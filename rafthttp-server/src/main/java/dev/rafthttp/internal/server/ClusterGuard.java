@@ -76,7 +76,7 @@ final class ClusterGuard {
         this.config = environment.config();
         this.callback = environment.callback();
         this.registry = registry;
-        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, callback.acceptsUnknownTypes());
+        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, config.unknownTypes());
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)

@@ -145,7 +145,7 @@ final class ServletStreamRequest implements StreamRequest {
         return Extensions.pick(
                 environment.config(),
                 connection.isSecure(),
-                environment.takesGroups(),
+                environment.config().groups(),
                 token -> core.getHeaders().contains(Protocol.EXTENSIONS, token));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -62,7 +63,7 @@ class ClosingTest {
 
     private final class StubbornRaft implements RaftCallback {
         @Override
-        public CompletionStage<Void> process(Message message) {
+        public CompletionStage<Void> process(Envelope envelope) {
             held.incrementAndGet();
             return new CompletableFuture<>();
         }
@@ -78,7 +79,7 @@ class ClosingTest {
         }
 
         @Override
-        public void reportSnapshot(MemberId id, SnapshotStatus status) {
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
             hold();
             reported.incrementAndGet();
         }
@@ -200,7 +201,7 @@ class ClosingTest {
         }
 
         @Override
-        public CompletionStage<Void> process(Message message) {
+        public CompletionStage<Void> process(Envelope envelope) {
             CompletableFuture<Void> taken = new CompletableFuture<>();
             waiting.add(taken);
             return taken;
@@ -217,7 +218,7 @@ class ClosingTest {
         }
 
         @Override
-        public void reportSnapshot(MemberId id, SnapshotStatus status) {
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
             // None is sent.
         }
 

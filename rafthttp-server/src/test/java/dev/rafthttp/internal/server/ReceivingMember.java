@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -68,7 +69,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     volatile Raft raft = message -> {};
     volatile SnapshotReceiver snapshots = SnapshotReceiver.NONE;
 
-    private final boolean acceptsUnknownTypes;
     private final TransportRuntime runtime;
     private final UUID instance = UUID.randomUUID();
     private final Dialect dialect;
@@ -119,17 +119,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
             Dialect dialect,
             StreamCoupler coupler,
             UnaryOperator<TransportConfig.Builder> configured) {
-        this(id, peer, dialect, coupler, configured, false);
-    }
-
-    private ReceivingMember(
-            MemberId id,
-            MemberId peer,
-            Dialect dialect,
-            StreamCoupler coupler,
-            UnaryOperator<TransportConfig.Builder> configured,
-            boolean acceptsUnknownTypes) {
-        this.acceptsUnknownTypes = acceptsUnknownTypes;
         this.dialect = dialect;
         // No stream may end because a test got no processor for a second.
         TransportConfig config = configured
@@ -145,12 +134,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     static ReceivingMember acceptingUnknownTypes(boolean accepts) {
-        return new ReceivingMember(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder, accepts);
-    }
-
-    @Override
-    public boolean acceptsUnknownTypes() {
-        return acceptsUnknownTypes;
+        return new ReceivingMember(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder.unknownTypes(accepts));
     }
 
     RaftServlets servlets() {
@@ -245,16 +229,12 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     @Override
-    public CompletionStage<Void> process(Message message, MemberId sender) throws Exception {
-        CompletionStage<Void> taken = process(message);
-        senders.add(sender);
-        return taken;
-    }
-
-    @Override
-    public CompletionStage<Void> process(Message message) throws Exception {
+    public CompletionStage<Void> process(Envelope envelope) throws Exception {
+        Message message = envelope.message();
         raft.take(message);
-        return backpressure.take(message);
+        CompletionStage<Void> taken = backpressure.take(message);
+        senders.add(envelope.peer());
+        return taken;
     }
 
     @Override
@@ -266,7 +246,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     public void reportUnreachable(MemberId id) {}
 
     @Override
-    public void reportSnapshot(MemberId id, SnapshotStatus status) {}
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {}

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
@@ -73,7 +74,7 @@ class TrustChangesIT {
                 .snapshotReceiver((message, data) -> {
                     snapshotBegun.countDown();
                     data.transferTo(OutputStream.nullOutputStream());
-                    return raft.process(message);
+                    return raft.process(new Envelope(PEER, Envelope.NO_GROUP, message));
                 })
                 .build();
         transport.start();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -122,7 +123,8 @@ final class Pair implements AutoCloseable {
 
     private final class Raft implements RaftCallback {
         @Override
-        public CompletionStage<Void> process(Message message) {
+        public CompletionStage<Void> process(Envelope envelope) {
+            Message message = envelope.message();
             switch (message.getType()) {
                 case MsgHeartbeat -> {
                     heartbeats.arrived(message);
@@ -232,9 +234,9 @@ final class Pair implements AutoCloseable {
         long before = apps.received();
         long lost = apps.missing();
         Future<?> filling = clock.scheduleWithFixedDelay(
-                () -> leader.send(Stream.generate(() -> app(SMALL))
+                () -> leader.sendAll(Stream.generate(() -> app(SMALL))
                         .limit(PEAK_WINDOW + lost - apps.missing())
-                        .toList()),
+                        .map(Envelope::of).toList()),
                 0,
                 1,
                 TimeUnit.MILLISECONDS);

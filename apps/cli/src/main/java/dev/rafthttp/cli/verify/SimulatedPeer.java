@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.verify;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -97,13 +98,13 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Void> process(Message message) {
-        return script.take(this, message);
+    public CompletionStage<Void> process(Envelope envelope) {
+        return script.take(this, envelope.message());
     }
 
     private CompletionStage<Void> receive(Message snapshot, InputStream snapshotData) throws IOException {
         snapshotData.transferTo(OutputStream.nullOutputStream());
-        return process(snapshot);
+        return process(new Envelope(new MemberId(snapshot.getFrom()), Envelope.NO_GROUP, snapshot));
     }
 
     @Override
@@ -115,7 +116,7 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
     public void reportUnreachable(MemberId member) {}
 
     @Override
-    public void reportSnapshot(MemberId member, SnapshotStatus status) {}
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {}

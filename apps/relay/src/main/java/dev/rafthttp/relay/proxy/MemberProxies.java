@@ -1,6 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.Checksums;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerUnreachableException;
@@ -358,14 +359,11 @@ public final class MemberProxies implements AutoCloseable {
             }
         }
 
-        @Override
-        public CompletionStage<Void> process(Message message) {
-            return process(message, new MemberId(message.getFrom()));
-        }
-
         /** The sender decides, not the message's {@code from}, because members pass on proposals of others. */
         @Override
-        public CompletionStage<Void> process(Message message, MemberId sender) {
+        public CompletionStage<Void> process(Envelope envelope) {
+            Message message = envelope.message();
+            MemberId sender = envelope.peer();
             if (WireTypes.areWrong(message)) {
                 dropMalformed(message.getType(), sender);
                 return TAKEN;
@@ -423,11 +421,6 @@ public final class MemberProxies implements AutoCloseable {
         }
 
         @Override
-        public boolean acceptsUnknownTypes() {
-            return true;
-        }
-
-        @Override
         public boolean isIdRemoved(MemberId id) {
             return removed.containsKey(id);
         }
@@ -446,7 +439,8 @@ public final class MemberProxies implements AutoCloseable {
         }
 
         @Override
-        public void reportSnapshot(MemberId id, SnapshotStatus status) {
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+            MemberId id = snapshot.peer();
             traffic.of(proxied, id).snapshotEnded();
             long suppressed = snapshots.acquire();
             if (suppressed >= 0) {

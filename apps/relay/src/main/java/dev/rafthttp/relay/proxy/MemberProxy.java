@@ -198,6 +198,7 @@ public final class MemberProxy implements AutoCloseable {
                 .peerUrls(member.frontends())
                 .serverVersion(DEFAULT_VERSION)
                 .minClusterVersion(MIN_CLUSTER_VERSION)
+                .unknownTypes(true)
                 .closeTimeout(grace);
         limits.applyTo(config);
         if (!topology.isLocal(member.id())) {

@@ -76,17 +76,11 @@ public final class NodeEvents {
         outages.add("unreachable", peer.toString(), new Peer(peer));
     }
 
-    /** The sending of a snapshot of no group has ended. */
-    public void snapshot(MemberId peer, SnapshotStatus status) {
-        snapshot(peer, Envelope.NO_GROUP, peer.value(), status);
-    }
-
     /** The sending of a snapshot has ended. */
     public void snapshot(Envelope snapshot, SnapshotStatus status) {
-        snapshot(snapshot.peer(), snapshot.group(), snapshot.message().getTo(), status);
-    }
-
-    private void snapshot(MemberId peer, long group, long replica, SnapshotStatus status) {
+        MemberId peer = snapshot.peer();
+        long group = snapshot.group();
+        long replica = snapshot.message().getTo();
         LOG.info("snapshot{} to peer {}: {}", LogText.ofGroup(group), names.shown(peer), status);
         Optional<String> inGroup = Documents.group(group);
         snapshots.add(

@@ -26,7 +26,7 @@ class NodeEventRetentionTest {
 
     @Test
     void shouldKeepWhatMattersThroughAnOutageOfHours() {
-        events.snapshot(C, SnapshotStatus.FAILURE);
+        events.snapshot(new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
         events.active(B, false);
         for (int second = 0; second < 10_000; second++) {
             events.unreachable(B);
@@ -39,7 +39,7 @@ class NodeEventRetentionTest {
 
     @Test
     void shouldKeepSnapshotsWhenAPeerComesAndGoesForEver() {
-        events.snapshot(C, SnapshotStatus.FAILURE);
+        events.snapshot(new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
         for (int time = 0; time < 3 * EventLog.CAPACITY; time++) {
             events.active(B, time % 2 == 0);
         }

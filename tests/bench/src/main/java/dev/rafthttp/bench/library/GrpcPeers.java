@@ -1,5 +1,6 @@
 package dev.rafthttp.bench.library;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.kv.PeerLink;
@@ -110,7 +111,7 @@ final class GrpcPeers implements PeerLink {
         @Override
         public void onNext(Message message) {
             try {
-                callback.process(message);
+                callback.process(new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message));
             } catch (Exception e) {
                 throw new IllegalStateException("a message cannot be taken", e);
             }

@@ -1,6 +1,7 @@
 package dev.rafthttp.bench.link;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -110,8 +111,8 @@ public final class RafthttpLink implements Link {
 
     private record Receiver(Consumer<Message> received) implements RaftCallback {
         @Override
-        public CompletionStage<Void> process(Message message) {
-            received.accept(message);
+        public CompletionStage<Void> process(Envelope envelope) {
+            received.accept(envelope.message());
             return TAKEN;
         }
 
@@ -126,7 +127,7 @@ public final class RafthttpLink implements Link {
         }
 
         @Override
-        public void reportSnapshot(MemberId id, SnapshotStatus status) {}
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
         @Override
         public void reportRemoved(RemovedMemberException cause) {}

@@ -1,5 +1,6 @@
 package dev.rafthttp.interop.follower;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
@@ -90,7 +91,8 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Void> process(Message message) {
+    public CompletionStage<Void> process(Envelope envelope) {
+        Message message = envelope.message();
         try {
             if (message.getType() == MessageType.MsgSnap) {
                 takeSnapshotData(message);
@@ -115,7 +117,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     }
 
     @Override
-    public void reportSnapshot(MemberId member, SnapshotStatus status) {
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         throw new IllegalStateException("a follower sends no snapshot");
     }
 

@@ -126,7 +126,7 @@ class ResidentMemoryIT {
     }
 
     private SidecarClient node(int id) {
-        RaftCallback counting = message -> {
+        RaftCallback counting = envelope -> {
             received.incrementAndGet();
             return RaftCallback.TAKEN;
         };

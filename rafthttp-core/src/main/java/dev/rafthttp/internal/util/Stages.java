@@ -1,0 +1,22 @@
+package dev.rafthttp.internal.util;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Inspects the stages that signal backpressure. */
+public final class Stages {
+    private Stages() {}
+
+    /** Whether a stage has already completed normally. Allocates nothing for a plain {@link CompletableFuture}. */
+    public static boolean isDone(CompletionStage<Void> stage) {
+        CompletableFuture<Void> future = stage instanceof CompletableFuture ? stage.toCompletableFuture() : copy(stage);
+        return future.isDone() && !future.isCompletedExceptionally();
+    }
+
+    /** Other implementations need not support {@link CompletionStage#toCompletableFuture}. */
+    private static CompletableFuture<Void> copy(CompletionStage<Void> stage) {
+        CompletableFuture<Void> copy = new CompletableFuture<>();
+        stage.thenAccept(copy::complete);
+        return copy;
+    }
+}
