@@ -9,7 +9,6 @@ import io.microraft.exception.IndeterminateStateException;
 import io.microraft.exception.NotLeaderException;
 import io.microraft.exception.RaftException;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.eclipse.jetty.http.HttpException;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -25,8 +24,8 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +63,7 @@ final class KvHandler extends Handler.Abstract {
                 respond(response, callback, HttpStatus.METHOD_NOT_ALLOWED_405, "only GET is allowed without a key");
             }
         } else if (HttpMethod.PUT.is(request.getMethod())) {
-            put(key, request, response, callback);
+            readValue(request, response, callback, value -> put(key, value, request, response, callback));
         } else if (HttpMethod.GET.is(request.getMethod())) {
             get(key, response, callback);
         } else {
@@ -74,19 +73,36 @@ final class KvHandler extends Handler.Abstract {
         return true;
     }
 
-    private void put(String key, Request request, Response response, Callback callback) {
-        Promise.Completable<ByteBuffer> body = new Promise.Completable<>();
-        Content.Source.asByteBuffer(request, body);
-        body.thenCompose(value ->
-                        node.put(key, ByteString.copyFrom(value)).orTimeout(COMMIT_TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                .whenComplete((replaced, failure) -> {
-                    if (failure == null) {
-                        response.setStatus(HttpStatus.NO_CONTENT_204);
-                        callback.succeeded();
-                    } else {
-                        fail(request, response, callback, failure);
-                    }
-                });
+    /** Reads even an oversized body to its end, because many clients do not read the response before that. */
+    private static void readValue(Request request, Response response, Callback callback, Consumer<ByteString> then) {
+        ByteString.Output value = ByteString.newOutput();
+        Content.Sink sink = (last, bytes, written) -> {
+            if (value.size() <= KvServer.MAX_VALUE_BYTES) {
+                byte[] chunk = BufferUtil.toArray(bytes);
+                value.write(chunk, 0, chunk.length);
+            }
+            written.succeeded();
+        };
+        Runnable read = () -> {
+            if (value.size() <= KvServer.MAX_VALUE_BYTES) {
+                then.accept(value.toByteString());
+            } else {
+                String error = "a value has at most " + KvServer.MAX_VALUE_BYTES + " bytes";
+                respond(response, callback, HttpStatus.PAYLOAD_TOO_LARGE_413, error);
+            }
+        };
+        Content.copy(request, sink, Callback.from(read, callback::failed));
+    }
+
+    private void put(String key, ByteString value, Request request, Response response, Callback callback) {
+        node.put(key, value).orTimeout(COMMIT_TIMEOUT_SECONDS, TimeUnit.SECONDS).whenComplete((replaced, failure) -> {
+            if (failure == null) {
+                response.setStatus(HttpStatus.NO_CONTENT_204);
+                callback.succeeded();
+            } else {
+                fail(request, response, callback, failure);
+            }
+        });
     }
 
     private void get(String key, Response response, Callback callback) {
@@ -112,9 +128,7 @@ final class KvHandler extends Handler.Abstract {
 
     private void fail(Request request, Response response, Callback callback, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        if (cause instanceof HttpException) {
-            Response.writeError(request, response, callback, cause);
-        } else if (cause instanceof NotLeaderException notLeader) {
+        if (cause instanceof NotLeaderException notLeader) {
             redirect(request, response, callback, notLeader.getLeader());
         } else if (cause instanceof IndeterminateStateException || cause instanceof TimeoutException) {
             respond(

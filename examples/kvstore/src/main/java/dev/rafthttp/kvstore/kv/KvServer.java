@@ -8,7 +8,6 @@ import java.util.Map;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.server.handler.SizeLimitHandler;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** Serves one member's keys and state over HTTP on a port of its own, apart from the peers' traffic. */
@@ -43,9 +42,7 @@ public final class KvServer implements AutoCloseable {
         connector.setHost(url.getHost());
         connector.setPort(url.getPort());
         server.addConnector(connector);
-        SizeLimitHandler limit = new SizeLimitHandler(MAX_VALUE_BYTES, -1);
-        limit.setHandler(new Handler.Sequence(new KvHandler(node, kvUrls), new StateHandler(node, name)));
-        server.setHandler(limit);
+        server.setHandler(new Handler.Sequence(new KvHandler(node, kvUrls), new StateHandler(node, name)));
     }
 
     /**

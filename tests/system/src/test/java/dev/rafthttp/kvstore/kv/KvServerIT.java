@@ -185,7 +185,7 @@ class KvServerIT {
         int mebibytes = 32;
         try (Socket client = new Socket(leader.getHost(), leader.getPort())) {
             OutputStream out = client.getOutputStream();
-            out.write(ascii("PUT /kv/key HTTP/1.1\r\nHost: a\r\n"
+            out.write(ascii("PUT /kv/key HTTP/1.1\r\nHost: a\r\nConnection: close\r\n"
                     + (isChunked ? "Transfer-Encoding: chunked" : "Content-Length: " + ((long) mebibytes << 20))
                     + "\r\n\r\n"));
             for (int sent = 0; sent < mebibytes; sent++) {
@@ -203,7 +203,7 @@ class KvServerIT {
 
             assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 413 ")
-                    .contains("1048576");
+                    .endsWith("a value has at most 1048576 bytes\n");
         }
     }
 
