@@ -8,6 +8,7 @@ module dev.rafthttp.core {
     requires static jdk.management;
 
     exports dev.rafthttp;
+    exports dev.rafthttp.capture;
     exports dev.rafthttp.raftpb;
     exports dev.rafthttp.spi;
     exports dev.rafthttp.spi.relay;

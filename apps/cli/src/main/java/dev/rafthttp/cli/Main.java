@@ -1,8 +1,8 @@
 package dev.rafthttp.cli;
 
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.check.CheckCommand;
 import dev.rafthttp.cli.decode.DecodeCommand;
-import dev.rafthttp.cli.decode.PrintCommand;
 import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.CompletionCommand;
@@ -14,10 +14,6 @@ import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.status.StatusCommand;
 import dev.rafthttp.cli.tap.TapCommand;
-import dev.rafthttp.cli.trace.CheckCommand;
-import dev.rafthttp.cli.trace.EstimateCommand;
-import dev.rafthttp.cli.trace.RecordCommand;
-import dev.rafthttp.cli.trace.ReplayCommand;
 import dev.rafthttp.cli.verify.VerifyNodeCommand;
 import java.io.PrintStream;
 import java.security.Security;
@@ -93,15 +89,7 @@ public final class Main {
                 new RelayCommand(errors, stop),
                 new StatusCommand(errors, out),
                 new TapCommand(errors, out, stop),
-                new CommandGroup(
-                        "trace",
-                        "Keeps the messages that pass a sidecar or relay in a file, the trace, and reads such files.",
-                        List.of(
-                                new RecordCommand(errors, stop),
-                                new PrintCommand(errors, out, err),
-                                new CheckCommand(errors, out, err),
-                                new EstimateCommand(errors, out, err),
-                                new ReplayCommand(errors, out, err, stop))),
+                new CheckCommand(errors, System.in, out, err),
                 new CommandGroup(
                         "insert",
                         "Helps to put relays into a running etcd cluster.",

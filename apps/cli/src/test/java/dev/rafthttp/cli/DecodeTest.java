@@ -7,6 +7,11 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.internal.codec.BlockEncoder;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.codec.GroupEncoder;
+import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.ByteArrayOutputStream;
@@ -23,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -123,7 +129,7 @@ class DecodeTest {
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .endsWith("a snapshot begins with a MsgSnap, and this capture with another message");
+                .contains("a snapshot begins with MsgSnap, not with Msg");
     }
 
     @Test
@@ -255,9 +261,9 @@ class DecodeTest {
     @Test
     void shouldFollowTheResponseWhenBothDirectionsOfAConnectionWereCaptured() throws IOException {
         List<String> expected = linesOf("seed-sequence");
-        List<byte[]> sent = new ArrayList<>(List.of(ascii("GET /raft/probing HTTP/1.1\r\n\r\n"
-                + "POST /raft/stream/echo HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
-                + "POST /raft/stream/msgappv2 HTTP/1.1\r\n"
+        List<byte[]> sent = new ArrayList<>(List.of(ascii("GET /raft/probing HTTP/1.1\r\nHost: a\r\n\r\n"
+                + "POST /raft/stream/echo HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
+                + "POST /raft/stream/msgappv2 HTTP/1.1\r\nHost: a\r\n"
                 + "X-Rafthttp-Extensions: crc32c, zstd\r\nTransfer-Encoding: chunked\r\n\r\n")));
         for (byte[] block : blocks("seed-sequence", "crc32c", 100)) {
             sent.addAll(List.of(ascii(Integer.toHexString(block.length) + "\r\n"), block, ascii("\r\n")));
@@ -280,7 +286,7 @@ class DecodeTest {
 
     @Test
     void shouldSaySoWhenAConnectionHasNoStream() throws IOException {
-        Path probe = Files.writeString(folder.resolve("probe"), "GET /raft/probing HTTP/1.1\r\n\r\n");
+        Path probe = Files.writeString(folder.resolve("probe"), "GET /raft/probing HTTP/1.1\r\nHost: a\r\n\r\n");
 
         assertThat(run("decode", "--stream=message", probe.toString())).isEqualTo(1);
         assertThat(errLines()).singleElement().asString().endsWith("is a stream or a snapshot");
@@ -323,6 +329,37 @@ class DecodeTest {
     void shouldSayWhatIsWrongWhenTheExtensionsAre(String options, String said) {
         assertThat(run(("decode " + options + " file").split(" "))).isEqualTo(2);
         assertThat(errLines()).singleElement().asString().contains(said);
+    }
+
+    @Test
+    void shouldDecodeEachRepeatedHeartbeatWhenAStreamHasGroups() throws IOException {
+        Message heartbeat = Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setFrom(1)
+                .setTo(2)
+                .build();
+        FrameBuffer frames = new FrameBuffer();
+        GroupEncoder encoder = new GroupEncoder(new MessageEncoder(), 16);
+        LongStream.of(7, 8, 7, 8).forEach(group -> encoder.encode(group, heartbeat, frames));
+        encoder.flush(frames);
+        Path body = Files.write(folder.resolve("body"), frames.toBytes());
+
+        assertThat(run("decode", "--stream=message", "--extensions=groups", "--remote=a", "--local=b", body.toString()))
+                .isZero();
+
+        assertThat(out.toString(StandardCharsets.UTF_8)
+                        .lines()
+                        .map(line -> line.replaceAll(".* (a → b) .* (group \\d).*", "$1 $2")))
+                .containsExactly("a → b group 7", "a → b group 8", "a → b group 7", "a → b group 8");
+    }
+
+    @Test
+    void shouldFailWhenAChunkIsMalformed() throws IOException {
+        Path capture = Files.writeString(
+                folder.resolve("chunk"), "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n");
+
+        assertThat(run("decode", "--stream=message", capture.toString())).isEqualTo(1);
+        assertThat(errLines()).singleElement().asString().contains("invalid HTTP");
     }
 
     private List<String> linesOf(String name) {

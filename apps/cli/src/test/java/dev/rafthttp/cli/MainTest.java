@@ -222,8 +222,8 @@ class MainTest {
     @CsvSource(delimiter = '|', textBlock = """
         member-id --nmae a     | --nmae is unknown: expected one of the options that --help-all lists; did you mean --name?
         member-id --token=x    | --token is unknown: expected one of the options that --help-all lists; did you mean --initial-cluster-token?
-        trace chekc trace.gz   | there is no command 'chekc': expected one of record, print, check, estimate, replay; did you mean check?
-        trace nothing --help   | there is no command 'nothing': expected one of record, print, check, estimate, replay
+        insert chekc           | there is no command 'chekc': expected one of plan, check; did you mean check?
+        insert nothing --help  | there is no command 'nothing': expected one of plan, check
         """)
     void shouldSuggestTheNearestNameWhenOneIsMisspelt(String arguments, String error) {
         environment.putAll(Map.of("RAFTHTTP_NAME", "a", "RAFTHTTP_INITIAL_CLUSTER", LAB));
@@ -235,10 +235,10 @@ class MainTest {
 
     @Test
     void shouldListTheCommandsOfAGroupWhenNoneIsNamed() {
-        assertThat(run("trace", "--help")).isZero();
-        assertThat(run("trace")).isEqualTo(2);
+        assertThat(run("insert", "--help")).isZero();
+        assertThat(run("insert")).isEqualTo(2);
 
-        assertThat(outLines()).isEqualTo(errLines()).anyMatch(line -> line.startsWith("  estimate "));
+        assertThat(outLines()).isEqualTo(errLines()).anyMatch(line -> line.startsWith("  plan "));
     }
 
     /** picocli makes a new object for a group as soon as the command line has one of its options. */

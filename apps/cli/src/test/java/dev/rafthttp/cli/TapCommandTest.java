@@ -147,6 +147,23 @@ class TapCommandTest {
     }
 
     @Test
+    void shouldWriteAFileThatCheckReads() throws Exception {
+        CountDownLatch stop = new CountDownLatch(1);
+        Path trace = folder.resolve("trace.jsonl");
+        Running tap = tap(stop, "--output=" + trace);
+        await().atMost(LIMIT).until(() -> Files.exists(trace));
+
+        post();
+        await().atMost(LIMIT).until(() -> Files.readString(trace).endsWith("\n"));
+        stop.countDown();
+        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isZero();
+
+        Running check = run(stop, "check", trace.toString());
+        assertThat(check.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isZero();
+        assertThat(check.text()).endsWith(" in 1 messages\n");
+    }
+
+    @Test
     void shouldListTheNamesWhenAFilterHasAnUnknownOne() throws Exception {
         Running tap = tap(new CountDownLatch(1), "--from=xyz");
 

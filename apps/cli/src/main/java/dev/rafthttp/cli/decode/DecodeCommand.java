@@ -4,34 +4,32 @@ import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.capture.CaptureDecoder;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.internal.codec.AbstractFrameDecoder;
-import dev.rafthttp.internal.codec.BlockDecoder;
-import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.GroupDecoder;
-import dev.rafthttp.internal.codec.GroupFrames;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MessageDecoder;
-import dev.rafthttp.internal.codec.MsgAppV2Decoder;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.spi.Compression;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.eclipse.jetty.util.StringUtil;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,19 +57,16 @@ public final class DecodeCommand implements Callable<Integer> {
     private static final String EXTENSIONS = "--extensions";
     private static final String RESPONSE = "--response";
     private static final String ZSTD = "zstd";
-    private static final List<String> CHECKSUMS = List.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL);
-    private static final List<String> TOKENS = List.of(
-            Protocol.CRC32C,
-            Protocol.CRC32C_OPTIONAL,
-            ZSTD,
-            Protocol.FULL_ACKS,
-            Protocol.QUIET,
-            Protocol.GROUPS,
-            "none");
-    private static final String STANDARD_INPUT = "-";
+    private static final String GROUPS = "groups";
 
-    /** Never printed: the sender is what --remote says, or not told. */
-    private static final MemberId ANY_SENDER = new MemberId(1);
+    /** The extensions that wrap the frames in blocks. */
+    private static final List<String> BLOCK_TOKENS = List.of("crc32c", "crc32c-optional", ZSTD);
+
+    private static final List<String> TOKENS = Stream.concat(
+                    BLOCK_TOKENS.stream(), Stream.of("full-acks", "quiet", GROUPS, "none"))
+            .toList();
+
+    private static final String STANDARD_INPUT = "-";
 
     private final ValidationErrors errors;
     private final InputStream in;
@@ -134,7 +129,7 @@ public final class DecodeCommand implements Callable<Integer> {
         log.check(errors);
         long reader = id(LOCAL, local);
         long writer = id(REMOTE, remote);
-        AbstractFrameDecoder decoder = decoder(reader, writer);
+        checkStream();
         List<String> given = givenExtensions();
         if (capture == null) {
             errors.missing("FILE", "a captured body, or - for standard input");
@@ -142,23 +137,19 @@ public final class DecodeCommand implements Callable<Integer> {
         errors.throwIfAny();
         PrintWriter text = new PrintWriter(out, false, StandardCharsets.UTF_8);
         try (InputStream file = open(String.valueOf(capture))) {
-            CaptureReader.Printer printer = json ? new JsonPrinter(text) : new LinePrinter(text);
             HttpCapture body = new HttpCapture(file);
-            body.skipToFrames();
-            if (SNAPSHOT.equals(stream)) {
-                new CaptureReader(body, decoder, printer).readSnapshot();
-                return 0;
+            if (!body.nextStream()) {
+                throw new IOException("none of its HTTP messages is a stream or a snapshot");
             }
-            if (extensions == null && response == null && hasBlocks(body.extensions())) {
-                throw new IOException("its request offers checksums or compression, and only the response says which"
-                        + " are in use: give " + RESPONSE + " or " + EXTENSIONS);
-            }
-            // An offer is enough, because ordinary frames stay what they are.
-            boolean hasGroups =
-                    given.contains(Protocol.GROUPS) || body.extensions().contains(Protocol.GROUPS);
-            FrameDecoder frames = hasGroups ? new GroupDecoder(decoder, ANY_SENDER, GroupFrames.MAX_SLOTS) : decoder;
-            try (FrameDecoder outer = hasBlocks(given) ? blocks(frames, given) : frames) {
-                new CaptureReader(body, outer, frames, printer, writer, reader).readFrames();
+            try (CaptureDecoder decoder = decoder(body, given, new FramePrinter(text, json, writer, reader))) {
+                for (ByteBuffer bytes = body.read(); bytes != null; bytes = body.read()) {
+                    decoder.decode(bytes);
+                    if (text.checkError()) {
+                        // The reader has gone, as after "| head".
+                        return 0;
+                    }
+                }
+                decoder.end();
             }
             return 0;
         } catch (IOException | CorruptFrameException | FrameTooLargeException e) {
@@ -183,7 +174,7 @@ public final class DecodeCommand implements Callable<Integer> {
         if (response != null) {
             errors.add(RESPONSE, response, "either this option or " + EXTENSIONS);
         }
-        List<String> tokens = HttpCapture.tokens(extensions);
+        List<String> tokens = List.of(StringUtil.csvSplit(extensions.toLowerCase(Locale.ROOT)));
         if (!TOKENS.containsAll(tokens)) {
             errors.add(EXTENSIONS, extensions, "some of " + String.join(", ", TOKENS));
         }
@@ -195,7 +186,12 @@ public final class DecodeCommand implements Callable<Integer> {
         try (InputStream file = Files.newInputStream(Path.of(name))) {
             HttpCapture http = new HttpCapture(file);
             if (http.isResponse()) {
-                return http.pickedExtensions();
+                while (http.nextStream()) {
+                    if (!http.extensions().isEmpty()) {
+                        return http.extensions();
+                    }
+                }
+                return List.of();
             }
             errors.add(RESPONSE, name, expected);
         } catch (IOException | InvalidPathException e) {
@@ -204,19 +200,29 @@ public final class DecodeCommand implements Callable<Integer> {
         return List.of();
     }
 
-    private static boolean hasBlocks(List<String> tokens) {
-        return tokens.contains(ZSTD) || CHECKSUMS.stream().anyMatch(tokens::contains);
+    private CaptureDecoder decoder(HttpCapture body, List<String> selected, FramePrinter printer) throws IOException {
+        if (SNAPSHOT.equals(stream)) {
+            return CaptureDecoder.ofSnapshot(printer);
+        }
+        if (extensions == null && response == null && !Collections.disjoint(body.extensions(), BLOCK_TOKENS)) {
+            throw new IOException("its request offers checksums or compression, and only the response says which"
+                    + " are in use: give " + RESPONSE + " or " + EXTENSIONS);
+        }
+        List<String> tokens = new ArrayList<>(selected);
+        if (body.extensions().contains(GROUPS)) {
+            // An offer is enough, because it does not change the other frames.
+            tokens.add(GROUPS);
+        }
+        StreamType type = MSGAPP.equals(stream) ? StreamType.MSGAPP : StreamType.MESSAGE;
+        return CaptureDecoder.ofStream(type, printer.from(), printer.to(), tokens, compression(tokens), printer);
     }
 
-    private static FrameDecoder blocks(FrameDecoder frames, List<String> tokens) throws IOException {
-        Optional<Compression> compression;
+    private static Optional<Compression> compression(List<String> tokens) throws IOException {
         try {
-            compression = tokens.contains(ZSTD) ? Optional.of(new ZstdCompression()) : Optional.empty();
+            return tokens.contains(ZSTD) ? Optional.of(new ZstdCompression()) : Optional.empty();
         } catch (IllegalStateException e) {
             throw new IOException(e.getMessage(), e);
         }
-        return new BlockDecoder(
-                frames, CHECKSUMS.stream().anyMatch(tokens::contains), compression, MemoryBudget.unlimited(), () -> {});
     }
 
     private static String reason(Exception e) {
@@ -226,7 +232,7 @@ public final class DecodeCommand implements Callable<Integer> {
         return e instanceof IOException ? "cannot be read: " + e.getMessage() : String.valueOf(e.getMessage());
     }
 
-    private AbstractFrameDecoder decoder(long reader, long writer) {
+    private void checkStream() {
         if (stream == null || !List.of(MSGAPP, MESSAGE, SNAPSHOT).contains(stream)) {
             String expected = String.join(", ", MSGAPP, MESSAGE) + " or " + SNAPSHOT;
             if (stream == null) {
@@ -235,9 +241,6 @@ public final class DecodeCommand implements Callable<Integer> {
                 errors.add(STREAM, stream, expected);
             }
         }
-        return MSGAPP.equals(stream)
-                ? new MsgAppV2Decoder(reader, writer, FrameLimits.DEFAULT, MemoryBudget.unlimited())
-                : new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
     }
 
     /** Reads a member's ID; 0, which stands for no member, if none is given. */

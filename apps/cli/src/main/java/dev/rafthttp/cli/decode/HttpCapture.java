@@ -1,177 +1,181 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.internal.protocol.Protocol;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.eclipse.jetty.http.HttpException;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpParser;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpVersion;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of a captured HTTP/1.1 connection, as the body of one of its messages. A capture without headers is passed on as it
- * is. The capture may end anywhere, as that of a running stream does. Belongs to one thread.
+ * Finds the body of a stream or snapshot in one direction of a captured HTTP/1.1 connection. A capture without headers
+ * is taken as the body itself. The capture may end anywhere, as that of a running stream does.
  */
-final class HttpCapture extends InputStream {
-    /** Those of POST, GET and HTTP. No frame and no block begins with one of them. */
-    private static final String FIRST_BYTES = "PGH";
+final class HttpCapture {
+    /** The first bytes of POST, GET and HTTP. No frame or block begins with one of them. */
+    private static final String HTTP_FIRST_BYTES = "PGH";
 
-    private static final Pattern POST_OF_FRAMES = Pattern.compile("post \\S*(%s|%s|%s) .*"
-            .formatted(Protocol.PUSH_MSGAPP_PATH, Protocol.PUSH_MESSAGE_PATH, Protocol.SNAPSHOT_PATH));
-
-    private static final int MAX_LINE_BYTES = 8 << 10;
-    private static final int MAX_HEADER_LINES = 256;
+    private static final Pattern FRAMES_PATH = Pattern.compile(".*/raft/(stream/msgappv2|stream/message|snapshot)");
+    private static final int BUFFER_BYTES = 64 << 10;
 
     private final InputStream in;
+    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
+    private final boolean response;
 
-    /** In lower case. Empty for a bare body. */
-    private final List<String> headers = new ArrayList<>();
+    /** Null for a bare body. */
+    private final @Nullable HttpParser parser;
 
-    private boolean isChunked;
+    private final HttpFields.Mutable headers = HttpFields.build();
+    private boolean postsFrames;
+    private int status;
+    private @Nullable ByteBuffer content;
+    private @Nullable HttpException failure;
 
-    /** What is left of the chunk, or of a body without chunks. */
-    private long left = Long.MAX_VALUE;
-
-    /** Reads the first headers, if there are any. The caller closes the capture. */
-    HttpCapture(InputStream capture) throws IOException {
-        in = new BufferedInputStream(capture);
-        in.mark(1);
-        int first = in.read();
-        in.reset();
-        if (FIRST_BYTES.indexOf(first) >= 0) {
-            readHeaders();
+    /** The caller closes the stream. */
+    HttpCapture(InputStream in) throws IOException {
+        this.in = in;
+        int first = fill() ? buffer.get(0) : 0;
+        response = first == 'H';
+        Handler handler = new Handler();
+        if (response) {
+            parser = new HttpParser((HttpParser.ResponseHandler) handler, BUFFER_BYTES);
+        } else if (HTTP_FIRST_BYTES.indexOf(first) >= 0) {
+            parser = new HttpParser((HttpParser.RequestHandler) handler, BUFFER_BYTES);
+        } else {
+            parser = null;
         }
-    }
-
-    /**
-     * Moves to the first body with frames. Probes and others may have used the connection before.
-     *
-     * @throws IOException if there is none
-     */
-    void skipToFrames() throws IOException {
-        if (headers.isEmpty()) {
-            return;
-        }
-        while (!isStreamResponse() && !POST_OF_FRAMES.matcher(headers.get(0)).matches()) {
-            if (!skipMessage()) {
-                throw new IOException("none of its HTTP messages is a stream or a snapshot");
-            }
-        }
-    }
-
-    /** Moves to the response to a push stream, and returns its extensions. Empty if no response has any. */
-    List<String> pickedExtensions() throws IOException {
-        while (!isStreamResponse() || extensions().isEmpty()) {
-            if (!skipMessage()) {
-                return List.of();
-            }
-        }
-        return extensions();
-    }
-
-    private boolean isStreamResponse() {
-        return isChunked && headers.get(0).matches("http/\\S+ 200.*");
-    }
-
-    /** Returns whether another message follows. */
-    private boolean skipMessage() throws IOException {
-        transferTo(OutputStream.nullOutputStream());
-        readHeaders();
-        return !headers.isEmpty();
-    }
-
-    private void readHeaders() throws IOException {
-        headers.clear();
-        for (String line = lineAfterChunk(); !line.isEmpty(); line = line()) {
-            headers.add(line.toLowerCase(Locale.ROOT));
-            if (headers.size() > MAX_HEADER_LINES) {
-                throw new IOException("it has more than " + MAX_HEADER_LINES + " lines of HTTP headers");
-            }
-        }
-        isChunked = values("Transfer-Encoding").contains("chunked");
-        List<String> length = values("Content-Length");
-        left = isChunked || length.isEmpty() ? 0 : size(length.get(0), 10);
-    }
-
-    /** Passes the empty line with which a chunk ends. */
-    private String lineAfterChunk() throws IOException {
-        String line = line();
-        return line.isEmpty() ? line() : line;
-    }
-
-    /** Empty at the end of the capture. */
-    private String line() throws IOException {
-        byte[] line = new byte[MAX_LINE_BYTES];
-        int length = 0;
-        for (int next = in.read(); next != '\n'; next = in.read()) {
-            if (next < 0) {
-                return "";
-            }
-            if (length == line.length) {
-                throw new IOException("it has a line of HTTP with more than " + MAX_LINE_BYTES + " bytes");
-            }
-            line[length++] = (byte) next;
-        }
-        return new String(line, 0, length, StandardCharsets.ISO_8859_1).strip();
-    }
-
-    private static long size(String text, int radix) throws IOException {
-        if (!text.matches(radix == 10 ? "\\d{1,15}" : "\\p{XDigit}{1,15}")) {
-            throw new IOException("the size of its HTTP body, or of a chunk, is not a number");
-        }
-        return Long.parseLong(text, radix);
-    }
-
-    /** The elements of a list as HTTP writes it, in lower case. */
-    static List<String> tokens(String list) {
-        return Stream.of(list.toLowerCase(Locale.ROOT).split(",", -1))
-                .map(String::strip)
-                .filter(token -> !token.isEmpty())
-                .toList();
-    }
-
-    private List<String> values(String header) {
-        String prefix = header.toLowerCase(Locale.ROOT) + ":";
-        return headers.stream()
-                .filter(line -> line.startsWith(prefix))
-                .flatMap(line -> tokens(line.substring(prefix.length())).stream())
-                .toList();
     }
 
     boolean isResponse() {
-        return !headers.isEmpty() && headers.get(0).startsWith("http/");
+        return response;
     }
 
-    /** Those that a request offers, or those that a response has picked. */
+    /**
+     * Moves to the next message whose body has frames; probes may have used the connection before.
+     *
+     * @return whether there is one
+     */
+    boolean nextStream() throws IOException {
+        if (parser == null) {
+            return true;
+        }
+        while (nextMessage(parser)) {
+            if (postsFrames || (status == HttpStatus.OK_200 && headers.contains(HttpHeader.TRANSFER_ENCODING))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Skips the rest of the current message, and parses the headers of the next one. */
+    private boolean nextMessage(HttpParser http) throws IOException {
+        while (!http.isStart() && !http.isComplete()) {
+            if (!parse(http)) {
+                return false;
+            }
+        }
+        http.reset();
+        headers.clear();
+        while (http.inHeaderState()) {
+            if (!parse(http)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The extensions that the current request offers, or that the current response has selected. */
     List<String> extensions() {
-        return values(Protocol.EXTENSIONS);
+        return headers.getCSV("X-Rafthttp-Extensions", false).stream()
+                .map(token -> token.toLowerCase(Locale.ROOT))
+                .toList();
     }
 
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    /** The next bytes of the current body, which must be consumed before the next call; null at its end. */
+    @Nullable ByteBuffer read() throws IOException {
+        if (parser == null) {
+            return fill() ? buffer : null;
+        }
+        content = null;
+        while (content == null && !parser.isComplete()) {
+            if (!parse(parser)) {
+                break;
+            }
+        }
+        return content;
     }
 
-    @Override
-    public int read(byte[] some, int offset, int length) throws IOException {
-        if (length == 0) {
-            return 0;
+    /** Parses up to the next event. Returns false at the end of the capture. */
+    private boolean parse(HttpParser http) throws IOException {
+        boolean paused = http.parseNext(buffer);
+        if (failure != null) {
+            throw new IOException("invalid HTTP: " + failure.getReason());
         }
-        if (left == 0 && isChunked) {
-            String line = lineAfterChunk();
-            left = line.isEmpty() ? 0 : size(line.split(";", -1)[0].strip(), 16);
-            isChunked = left > 0;
+        return paused || fill();
+    }
+
+    private boolean fill() throws IOException {
+        if (!buffer.hasRemaining()) {
+            buffer.clear().limit(Math.max(0, in.read(buffer.array())));
         }
-        if (left == 0) {
-            return -1;
+        return buffer.hasRemaining();
+    }
+
+    /** Pauses the parser after the headers, after each piece of content, and after the message. */
+    private final class Handler implements HttpParser.RequestHandler, HttpParser.ResponseHandler {
+        @Override
+        public void startRequest(String method, String uri, HttpVersion version) {
+            postsFrames = method.equals("POST") && FRAMES_PATH.matcher(uri).matches();
         }
-        int read = in.read(some, offset, (int) Math.min(length, left));
-        left -= Math.max(read, 0);
-        return read;
+
+        @Override
+        public void startResponse(HttpVersion version, int code, String reason) {
+            status = code;
+        }
+
+        @Override
+        public void parsedHeader(HttpField field) {
+            headers.add(field);
+        }
+
+        @Override
+        public boolean headerComplete() {
+            return true;
+        }
+
+        @Override
+        public boolean content(ByteBuffer bytes) {
+            content = bytes;
+            return true;
+        }
+
+        @Override
+        public boolean contentComplete() {
+            return false;
+        }
+
+        @Override
+        public boolean messageComplete() {
+            return true;
+        }
+
+        /** Jetty also reports an invalid chunk in this way. */
+        @Override
+        public void earlyEOF() {
+            badMessage(new HttpException.RuntimeException(HttpStatus.BAD_REQUEST_400, "malformed body"));
+        }
+
+        @Override
+        public void badMessage(HttpException cause) {
+            failure = cause;
+        }
     }
 }

@@ -12,7 +12,6 @@ import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.OutputStream;
 import java.io.Reader;
 import java.net.SocketException;
 import java.net.URI;
@@ -105,15 +104,6 @@ public final class TapClient implements AutoCloseable {
             if (stop.getCount() > 0) {
                 throw new CannotRunException(node + ": " + e.getMessage(), e);
             }
-        }
-    }
-
-    /** Copies lines while they arrive, until the other side ends them. */
-    public static void copy(InputStream lines, OutputStream out) throws IOException {
-        byte[] buffer = new byte[64 << 10];
-        for (int read = lines.read(buffer); read >= 0; read = lines.read(buffer)) {
-            out.write(buffer, 0, read);
-            out.flush();
         }
     }
 

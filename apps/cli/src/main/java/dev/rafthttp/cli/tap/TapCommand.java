@@ -10,9 +10,12 @@ import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.BufferedReader;
+import java.io.File;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
@@ -35,6 +38,7 @@ import picocli.CommandLine.Option;
 @Examples("""
         rafthttp tap --node http://127.0.0.1:2381
         rafthttp tap --type MsgVote --json
+        rafthttp tap --output trace.jsonl
         """)
 public final class TapCommand implements Callable<Integer> {
     private static final String FROM = "--from";
@@ -67,6 +71,12 @@ public final class TapCommand implements Callable<Integer> {
     @Option(names = "--json", description = "print one JSON object per line, with the whole message")
     private boolean json;
 
+    @Option(
+            names = "--output",
+            paramLabel = "FILE",
+            description = "Write the JSON lines to this file, for the check command. Replaces an existing file")
+    private @Nullable File output;
+
     /**
      * @param errors the errors in the options that were found so far
      * @param stop ends the command when it reaches 0
@@ -82,14 +92,15 @@ public final class TapCommand implements Callable<Integer> {
         log.check(errors).apply(new LogNames());
         Values.parse(GROUP, group, Routed::parseGroup, "a decimal number below 2^64", errors);
         Values.parse(TYPE, type, MessageType::valueOf, "a message type of raftpb, such as MsgApp", errors);
-        try (TapClient client = source.connect(json, errors)) {
+        try (TapClient client = source.connect(json || output != null, errors)) {
             MemberNames names = MemberNames.of(client.status());
             client.filter("from", id(FROM, from, names));
             client.filter("to", id(TO, to, names));
             errors.throwIfAny();
             client.filter("group", group);
             client.filter("type", type);
-            client.read(stop, lines -> print(lines, names));
+            File file = output;
+            client.read(stop, file == null ? lines -> print(lines, names) : lines -> record(lines, file));
             return 0;
         }
     }
@@ -104,6 +115,13 @@ public final class TapCommand implements Callable<Integer> {
                 .or(() -> Values.parse(option, member, MemberId::parse, expected, errors)
                         .map(MemberId::toString))
                 .orElse(null);
+    }
+
+    /** Creates the file once the tap is attached, so that a script can wait for it. */
+    private static void record(InputStream lines, File file) throws IOException {
+        try (OutputStream trace = new FileOutputStream(file)) {
+            lines.transferTo(trace);
+        }
     }
 
     private void print(InputStream lines, MemberNames names) throws IOException {

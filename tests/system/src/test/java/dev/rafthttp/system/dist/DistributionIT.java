@@ -113,8 +113,7 @@ class DistributionIT {
         "rely, relay",
         "relays, relay",
         "sidekar, sidecar",
-        "verify, verify-node",
-        "record, trace record"
+        "verify, verify-node"
     })
     void shouldSuggestACommandWhenOneIsMisspelt(String given, String meant) throws Exception {
         assertThat(rafthttp(given))

@@ -1,4 +1,4 @@
-package dev.rafthttp.cli.trace;
+package dev.rafthttp.cli.check;
 
 import java.io.FilterInputStream;
 import java.io.IOException;

@@ -1,0 +1,81 @@
+package dev.rafthttp.cli.check;
+
+import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Examples;
+import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.safety.SafetyChecker;
+import dev.rafthttp.safety.SafetyReport;
+import java.io.FileInputStream;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code rafthttp check}: checks Raft's safety properties in messages that {@code tap} has recorded. */
+@Command(
+        name = "check",
+        description = "Check Raft's safety properties in messages recorded by tap. Prints each violation with the two"
+                + " messages that prove it.",
+        exitCodeList = {
+            "0:no violation was found",
+            "1:a file cannot be read, or was not written by tap",
+            Commands.EXIT_2,
+            "3:a safety property was violated"
+        })
+@Examples("""
+        rafthttp check trace.jsonl
+        zcat trace.jsonl.gz | rafthttp check -
+        """)
+public final class CheckCommand implements Callable<Integer> {
+    private static final int VIOLATED = 3;
+
+    private final ValidationErrors errors;
+    private final InputStream in;
+    private final PrintStream out;
+    private final PrintStream err;
+
+    @Mixin
+    private LogOptions log;
+
+    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Files written by tap --output; - is standard input")
+    private List<String> files = List.of();
+
+    /** @param errors the errors found so far */
+    public CheckCommand(ValidationErrors errors, InputStream in, PrintStream out, PrintStream err) {
+        this.errors = errors;
+        this.in = in;
+        this.out = out;
+        this.err = err;
+    }
+
+    @Override
+    public Integer call() {
+        log.check(errors);
+        errors.throwIfAny();
+        // Messages may be missing, so nothing is concluded from what is not there.
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, false, out::println);
+        for (String file : files) {
+            try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
+                TraceReader.read(
+                        trace,
+                        (time, routed) -> checker.saw(routed.group(), routed.message(), time.toEpochMilli()),
+                        gap -> err.println("rafthttp check: " + file + ": " + gap));
+            } catch (FileNotFoundException e) {
+                err.println("rafthttp check: cannot read " + e.getMessage());
+                return 1;
+            } catch (IOException e) {
+                err.println("rafthttp check: " + file + ": " + e.getMessage());
+                return 1;
+            }
+        }
+        SafetyReport found = checker.report();
+        out.println(found.count() + " violations of Raft's safety in " + found.messages() + " messages");
+        return found.count() == 0 ? 0 : VIOLATED;
+    }
+}

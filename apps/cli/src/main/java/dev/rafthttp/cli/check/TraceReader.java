@@ -1,0 +1,76 @@
+package dev.rafthttp.cli.check;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.raftpb.Message;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** Reads a trace: the JSON lines of {@code GET /v1/tap}. */
+final class TraceReader {
+    private TraceReader() {}
+
+    /**
+     * Reads a trace to its end. The last line may be incomplete, because tap may still be writing it.
+     *
+     * @param messages receives each message with the time at which it passed
+     * @param gaps receives a description of each place where messages are missing
+     * @throws IOException if the trace cannot be read or has an invalid line, whose number it gives
+     */
+    static void read(InputStream trace, BiConsumer<Instant, Routed> messages, Consumer<String> gaps)
+            throws IOException {
+        BufferedReader lines = new BufferedReader(new InputStreamReader(
+                new BoundedLines(trace, Runtime.getRuntime().maxMemory() / 2), StandardCharsets.UTF_8));
+        long number = 0;
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+            number++;
+            try {
+                JsonObject json = JsonParser.parseString(line).getAsJsonObject();
+                if (json.has("missed")) {
+                    gaps.accept("line " + number + ": tap missed " + json.get("missed").getAsLong() + " messages");
+                } else if (json.has("time") && json.has("message")) {
+                    Message message = MessageJson.parse(
+                            StandardCharsets.UTF_8.encode(json.get("message").toString()));
+                    messages.accept(Instant.parse(json.get("time").getAsString()), routed(json, message));
+                } else {
+                    throw new IOException("line " + number + ": expected time and message, or missed");
+                }
+            } catch (JsonParseException
+                    | IllegalArgumentException
+                    | IllegalStateException
+                    | UnsupportedOperationException
+                    | DateTimeException e) {
+                if (!(e instanceof JsonParseException) || !line.startsWith("{") || lines.readLine() != null) {
+                    throw new IOException("line " + number + " is not a line of tap --output or tap --json", e);
+                }
+                gaps.accept("line " + number + " is incomplete: tap was killed, or is still writing");
+            }
+        }
+    }
+
+    private static Routed routed(JsonObject line, Message message) {
+        long group = line.has("group") ? Routed.parseGroup(line.get("group").getAsString()) : 0;
+        if (group == 0) {
+            return Routed.of(message);
+        }
+        if (!line.has("from") || !line.has("to")) {
+            throw new IllegalArgumentException("it has a group, but not the members from and to");
+        }
+        return new Routed(
+                group,
+                MemberId.parse(line.get("from").getAsString()).value(),
+                MemberId.parse(line.get("to").getAsString()).value(),
+                message);
+    }
+}

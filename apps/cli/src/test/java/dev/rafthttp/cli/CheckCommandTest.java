@@ -1,0 +1,100 @@
+package dev.rafthttp.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code rafthttp check}, on files as tap writes them. */
+class CheckCommandTest {
+    private static final String LINE =
+            "{\"time\":\"2026-12-24T03:30:00Z\",\"bytes\":9,\"message\":{\"type\":\"%s\",\"from\":\"%d\",\"to\":\"3\",\"term\":\"5\"}}\n";
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    @TempDir
+    private Path folder;
+
+    private int run(String... args) {
+        return Main.run(
+                args,
+                Map.of(),
+                new PrintStream(out, true, StandardCharsets.UTF_8),
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                new CountDownLatch(1));
+    }
+
+    private String trace(String name, long leader) throws IOException {
+        return Files.writeString(folder.resolve(name), LINE.formatted("MsgHeartbeat", leader))
+                .toString();
+    }
+
+    @Test
+    void shouldFindNothingWhenRaftHeld() throws IOException {
+        assertThat(run("check", trace("one", 1), trace("two", 1))).isZero();
+        assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("0 violations of Raft's safety in 2 messages\n");
+    }
+
+    @Test
+    void shouldEndWithStatusThreeWhenTwoFilesTogetherShowAViolation() throws IOException {
+        assertThat(run("check", trace("one", 1), trace("two", 2))).isEqualTo(3);
+        assertThat(out.toString(StandardCharsets.UTF_8))
+                .startsWith("election-safety: term 5 has two leaders, 1 and 2 [MsgHeartbeat of term 5 from 1 to 3")
+                .endsWith("1 violations of Raft's safety in 2 messages\n");
+    }
+
+    @Test
+    void shouldFailWhenThereIsNoFile() {
+        assertThat(run("check")).isEqualTo(2);
+        assertThat(run("check", folder.resolve("none").toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("FILE", "check: cannot read " + folder);
+    }
+
+    @Test
+    void shouldReportGapsWhenTapMissedMessagesOrWasKilled() throws IOException {
+        String line = LINE.formatted("MsgHeartbeat", 1);
+        Path trace = Files.writeString(folder.resolve("gaps"), line + "{\"missed\":7}\n" + line.substring(0, 40));
+
+        assertThat(run("check", trace.toString())).isZero();
+
+        assertThat(out.toString(StandardCharsets.UTF_8)).endsWith(" in 1 messages\n");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: tap missed 7", "line 3 is incomplete");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"12:00:00  a → b  MsgApp", "{}", "{\"time\":\n{}", "{\"missed\":{}}"})
+    void shouldNameTheLineWhenItIsInvalid(String invalid) throws IOException {
+        Path trace = Files.writeString(folder.resolve("invalid"), LINE.formatted("MsgHeartbeat", 1) + invalid);
+
+        assertThat(run("check", trace.toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains(trace + ": line 2");
+    }
+
+    private static String inGroup(long group, long leader) {
+        return LINE.formatted("MsgHeartbeat", leader)
+                .replace("\"message\"", "\"group\":\"" + group + "\",\"from\":\"a\",\"to\":\"b\",\"message\"");
+    }
+
+    @Test
+    void shouldTellGroupsApartWhenATraceHasSeveral() throws IOException {
+        String trace = Files.writeString(
+                        folder.resolve("groups"), inGroup(7, 1) + inGroup(7, 1) + inGroup(8, 2) + inGroup(8, 1))
+                .toString();
+
+        assertThat(run("check", trace)).isEqualTo(3);
+
+        assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
+                .contains("in group 8, term 5 has two leaders, 2 and 1", "1 violations");
+    }
+}

@@ -1,0 +1,20 @@
+package dev.rafthttp.cli.check;
+
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BoundedLinesTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"x", "["})
+    void shouldNameTheLineThatExceedsTheLimit(String filling) {
+        byte[] lines = ((filling + "\n").repeat(500) + filling.repeat(500)).getBytes(StandardCharsets.UTF_8);
+
+        assertThatIOException()
+                .isThrownBy(() -> new BoundedLines(new ByteArrayInputStream(lines), 1000).readAllBytes())
+                .withMessageStartingWith("line 501 would take more than 1000 bytes");
+    }
+}
