@@ -2051,7 +2051,7 @@ components:
             inDoubt:
               $ref: "#/components/schemas/Count"
             rejected:
-              description: Messages that were dropped, because the callback refused each of them alone.
+              description: Messages dropped because their post to the node failed.
               allOf:
                 - $ref: "#/components/schemas/Count"
             dropped:

@@ -213,7 +213,7 @@ class PostedMessagesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRecognizeAFramingErrorAndWarnWhenABodyHasNoFrames() throws Exception {
+    void shouldNameTheOffsetAndTheFramingWhenABodyHasNoFrames() throws Exception {
         a();
         byte[] message = Sidecars.message(1).toByteArray();
         byte[] u32 = ByteBuffer.allocate(Integer.BYTES + message.length)
@@ -223,15 +223,12 @@ class PostedMessagesIT extends SidecarFixture {
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             HttpResponse<String> response = post(u32);
 
-            assertThat(response.statusCode()).isEqualTo(400);
-            assertThat(response.body())
-                    .contains("u32 length of " + message.length + ", big-endian")
-                    .contains("big-endian u64, then the message");
-            assertThat(post(message).body()).contains("without a length");
+            assertThat(response.statusCode()).isEqualTo(413);
+            assertThat(response.body()).contains("offset 0", "big-endian u64 length");
             assertThat(ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", u32)
                             .body())
-                    .contains("u32 length of");
-            assertThat(log.warnings()).anySatisfy(line -> assertThat(line).contains("u32 length of"));
+                    .contains("offset 0", "big-endian u64 length");
+            assertThat(log.warnings()).anySatisfy(line -> assertThat(line).contains("offset 0"));
         }
     }
 

@@ -71,7 +71,7 @@ public final class NodeInbox {
      * @param backpressured how many more messages wait for capacity: one for each stream and post that is not read meanwhile
      * @param taken how many messages were handed over to the node since the start
      * @param inDoubt how many of these were being written when the reader's connection was lost
-     * @param rejected how many of these the node's callback has refused for good
+     * @param rejected how many of these were dropped because their post to the node failed
      */
     public record Status(int messages, long bytes, int backpressured, long taken, long inDoubt, long rejected) {}
 
@@ -273,9 +273,9 @@ public final class NodeInbox {
         inDoubt += count;
     }
 
-    /** The node will never take a message that was posted to it. */
-    synchronized void rejected() {
-        rejected++;
+    /** A post with these messages could not be sent, or got a status other than 2xx. */
+    synchronized void rejected(long count) {
+        rejected += count;
     }
 
     public synchronized Status status() {

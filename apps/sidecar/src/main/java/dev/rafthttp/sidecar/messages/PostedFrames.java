@@ -9,14 +9,12 @@ import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Reads the body of a {@code POST /v1/messages} with frames. Each message is sent as soon as all of it has arrived. */
 public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private final PostedMessages posted;
     private final NodeFrameDecoder decoder;
-    private final FramingError invalid = new FramingError();
     private long offset;
 
     public PostedFrames(PostedMessages posted) {
@@ -31,7 +29,6 @@ public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Si
             posted.respondEarly();
             return false;
         }
-        invalid.look(arrived);
         try {
             decoder.decode(arrived, this);
             return true;
@@ -48,21 +45,9 @@ public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Si
         return false;
     }
 
-    /**
-     * Refuses the body. An error of the node's author is looked for only in the first frame, because it would show
-     * there.
-     */
     private void refuse(int status, String error) {
         decoder.close();
-        Optional<String> recognized = offset == 0 ? invalid.recognized() : Optional.empty();
-        if (recognized.isPresent()) {
-            posted.refuse(HttpStatus.BAD_REQUEST_400, "there is no frame at offset 0: " + recognized.get());
-        } else {
-            boolean isLength = status == HttpStatus.PAYLOAD_TOO_LARGE_413 && offset == 0;
-            posted.refuse(
-                    status,
-                    error + (isLength ? invalid.reversed().map("; "::concat).orElse("") : ""));
-        }
+        posted.refuse(status, error + "; each frame is a big-endian u64 length and that many bytes of a message");
     }
 
     @Override
@@ -100,8 +85,7 @@ public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Si
         } else {
             refuse(
                     HttpStatus.BAD_REQUEST_400,
-                    "the body ends at offset " + decoder.offset() + ", within the frame at offset " + offset
-                            + ": expected frames of a big-endian u64 length and that many bytes of a message");
+                    "the body ends at offset " + decoder.offset() + ", within the frame at offset " + offset);
         }
     }
 

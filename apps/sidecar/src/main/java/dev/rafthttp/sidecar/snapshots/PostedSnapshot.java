@@ -14,7 +14,6 @@ import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
-import dev.rafthttp.sidecar.messages.FramingError;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.spi.AsyncSnapshotData;
@@ -60,7 +59,6 @@ final class PostedSnapshot extends AsyncSnapshotData implements NodeFrameDecoder
     private final BiConsumer<Routed, PostedSnapshot> sender;
     private final MemberId member;
     private final NodeFrameDecoder decoder;
-    private final FramingError invalid = new FramingError();
 
     private @Nullable Routed message;
 
@@ -187,7 +185,6 @@ final class PostedSnapshot extends AsyncSnapshotData implements NodeFrameDecoder
     /** Reads what has arrived. Returns false if the message is complete or the request has been refused. */
     private boolean takes(Content.Chunk chunk) {
         ByteBuffer arrived = chunk.getByteBuffer();
-        invalid.look(arrived);
         try {
             if (message == null) {
                 decoder.decode(arrived, this);
@@ -238,17 +235,7 @@ final class PostedSnapshot extends AsyncSnapshotData implements NodeFrameDecoder
     }
 
     private void refuseFrame(int status, @Nullable String error) {
-        Optional<String> recognized = invalid.recognized();
-        if (recognized.isPresent()) {
-            refuse(
-                    HttpStatus.BAD_REQUEST_400,
-                    "there is no frame at offset 0: " + recognized.get() + ", and then the snapshot data");
-        } else {
-            boolean isLength = status == HttpStatus.PAYLOAD_TOO_LARGE_413;
-            refuse(
-                    status,
-                    error + (isLength ? invalid.reversed().map("; "::concat).orElse("") : ""));
-        }
+        refuse(status, error + "; the body is a big-endian u64 length, that many bytes of a message, and the data");
     }
 
     /** Stops the decoder, because what follows is snapshot data. */

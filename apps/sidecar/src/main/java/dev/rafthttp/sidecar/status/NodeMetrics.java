@@ -54,7 +54,7 @@ public final class NodeMetrics {
                         () -> inbox.status().inDoubt()),
                 Collectors.counter(
                         "rafthttp_node_rejected_messages_total",
-                        "Messages that were dropped, because the callback refused each of them alone",
+                        "Messages dropped because their post to the node failed",
                         () -> inbox.status().rejected()),
                 Collectors.counter(
                         "rafthttp_node_dropped_messages_total",

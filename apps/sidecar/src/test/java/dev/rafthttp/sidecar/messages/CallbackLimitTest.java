@@ -28,7 +28,7 @@ import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A node whose server refuses some bodies. */
 class CallbackLimitTest {
@@ -90,31 +90,38 @@ class CallbackLimitTest {
     }
 
     @Test
-    void shouldPostAtMostOneMebibyteWhenThereIsABacklog() throws Exception {
-        deliver((bytes, indexes) -> 204, IntStream.generate(() -> 100_000).limit(30));
+    void shouldBoundPostsWhenThereIsABacklog() throws Exception {
+        deliver((bytes, indexes) -> 204, IntStream.generate(() -> 10_000).limit(30));
 
         assertThat(taken).hasSize(30).isSorted();
-        assertThat(bodySizes).allMatch(bytes -> bytes <= 1 << 20).hasSizeLessThan(10);
-    }
-
-    @Test
-    void shouldSplitPostsAndLoseNothingWhenTheLimitOfTheNodeIsLower() throws Exception {
-        deliver(
-                (bytes, indexes) -> bytes > 100_000 ? 413 : 204,
-                IntStream.generate(() -> 30_000).limit(50));
-
-        assertThat(taken).hasSize(50).isSorted();
-        assertThat(inbox.status().rejected()).isZero();
+        assertThat(bodySizes).allMatch(bytes -> bytes <= (64 << 10) + 10_100).hasSizeLessThan(10);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {400, 413, 422, CLOSE})
-    void shouldDropOnlyTheMessageThatIsRefusedAlone(int status) throws Exception {
-        deliver((bytes, indexes) -> indexes.contains(2L) ? status : 204, IntStream.of(10, 10, 500, 10, 10));
+    @CsvSource({"400, 1, 0", "413, 1, 0", "503, 1, 0", CLOSE + ", 0, 1"})
+    void shouldCountAndNotRepeatAMessageWhenItsPostFails(int status, long rejected, long inDoubt) throws Exception {
+        deliver(
+                (bytes, indexes) -> indexes.contains(1L) ? status : 204,
+                IntStream.generate(() -> 100_000).limit(3));
 
-        assertThat(taken).containsExactly(0L, 1L, 3L, 4L);
-        assertThat(inbox.status().rejected()).isOne();
+        assertThat(taken).containsExactly(0L, 2L);
+        assertThat(bodySizes).filteredOn(bytes -> bytes > 0).hasSize(3);
+        assertThat(inbox.status().rejected()).isEqualTo(rejected);
+        assertThat(inbox.status().inDoubt()).isEqualTo(inDoubt);
         assertThat(poster.isAttached()).isTrue();
+    }
+
+    @Test
+    void shouldDropOnePostAndKeepTheRestWhenTheNodeHasStopped() throws Exception {
+        deliver((bytes, indexes) -> 204, IntStream.empty());
+        node.stop();
+
+        inbox.put(new Envelope(PEER, 0, Message.newBuilder().setIndex(1).build()));
+        await().until(() -> inbox.status().rejected() + inbox.status().inDoubt() == 1);
+        inbox.put(new Envelope(PEER, 0, Message.newBuilder().setIndex(2).build()));
+        node.start();
+
+        await().untilAsserted(() -> assertThat(taken).containsExactly(2L));
     }
 
     @Test
@@ -122,12 +129,5 @@ class CallbackLimitTest {
         deliver((bytes, indexes) -> bodySizes.size() <= 2 ? 400 : 204, IntStream.of(10, 10));
 
         assertThat(taken).containsExactly(0L, 1L);
-    }
-
-    @Test
-    void shouldDropNothingWhenTheNodeClosesEveryConnectionForAWhile() throws Exception {
-        deliver((bytes, indexes) -> bodySizes.size() > 1 && bodySizes.size() < 6 ? CLOSE : 204, IntStream.of(10));
-
-        assertThat(taken).containsExactly(0L);
     }
 }

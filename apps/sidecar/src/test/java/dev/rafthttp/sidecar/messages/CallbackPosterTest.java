@@ -82,7 +82,7 @@ class CallbackPosterTest {
     }
 
     @Test
-    void shouldPostAgainWhenTheResponseToAPostDripsForEver() throws Exception {
+    void shouldProbeAgainWhenTheResponseToAPostDripsForEver() throws Exception {
         URI url = dripping("HTTP/1.1 500 Never\r\nContent-Length: 1000000\r\n\r\n");
         try (CallbackPoster poster =
                 new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, WHOLE_POST_MILLIS)) {
