@@ -19,6 +19,8 @@ import java.util.concurrent.CompletionStage;
  * be called from any thread. Peers can be added before {@link #start}, but are dialled only after it.
  */
 public interface RaftTransport extends AutoCloseable {
+    /** The lowest snapshot rate limit, in bytes per second. Each snapshot then still meets the minimum body rate. */
+    int MIN_SNAPSHOT_RATE = 32 << 10;
 
     /**
      * Starts the transport: it listens, if it has an address, and dials its peers.

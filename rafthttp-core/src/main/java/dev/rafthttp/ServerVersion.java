@@ -18,6 +18,15 @@ public record ServerVersion(int major, int minor, int patch) {
     /** The version of a member that announces none: etcd 2.0, which did not have the header yet. */
     public static final ServerVersion UNANNOUNCED = new ServerVersion(2, 0, 0);
 
+    /**
+     * The lowest version that a member announces or accepts. WIRE: etcd's {@code MinClusterVersion}; from 3.0 on, etcd
+     * works with no member below it.
+     */
+    public static final ServerVersion MIN_CLUSTER = new ServerVersion(3, 0, 0);
+
+    /** The version that a transport announces unless it is configured otherwise. */
+    public static final ServerVersion DEFAULT = new ServerVersion(3, 6, 0);
+
     /** The largest number with nine digits, which is the most that {@link #parse} reads. */
     private static final int MAX_NUMBER = 999_999_999;
 

@@ -1,5 +1,8 @@
 package dev.rafthttp.transport;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
@@ -11,11 +14,13 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.config.Capacities;
+import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
+import dev.rafthttp.internal.config.TransportConfig.TlsContext;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.util.PeerUrls;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -24,24 +29,19 @@ import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.channels.SeekableByteChannel;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -61,194 +61,122 @@ import org.jspecify.annotations.Nullable;
  * transport.start();
  * }</pre>
  *
- * <p>With {@link Builder#listen} it has a Jetty server of its own. Otherwise {@link #mountOn} puts its servlets into the user's
+ * <p>With {@link Builder#listen} it runs its own Jetty server; {@link #mountOn} adds its servlets to the application's
  * server. Any thread.
  */
-public final class JettyRaftTransport implements RaftTransport {
+public sealed interface JettyRaftTransport extends RaftTransport permits ListeningTransport {
 
-    private final ListeningTransport transport;
-
-    private JettyRaftTransport(ListeningTransport transport) {
-        this.transport = transport;
-    }
-
-    /** Begins to configure the transport of one member of one cluster. Every option has a default. */
-    public static Builder builder(MemberId member, ClusterId cluster) {
+    /** Returns a builder for the transport of one member of one cluster. Every setting has a default. */
+    static Builder builder(MemberId member, ClusterId cluster) {
         return new Builder(member, cluster);
     }
 
-    /** Where the transport listens, with the ports that were taken; empty before {@link #start}, or if it listens nowhere. */
-    public List<URI> urls() {
-        return transport.urls();
-    }
+    /** The URLs of the transport's own server, with the bound ports. Empty unless that server is running. */
+    List<URI> urls();
 
     /**
-     * Puts the transport's servlets, {@code /raft} and below, into a user's own server. Until {@link #start} they respond with 503.
+     * Adds the transport's servlets, {@code /raft} and below, to the application's server. They respond with 503 until
+     * {@link #start}.
      *
-     * <p>The connections are that server's, so it has to limit them: of {@link Builder#access} only the minimum rate of bodies
-     * applies, and a warning says so. Its connector also does the TLS handshake. If {@link Builder#tls} requires client
-     * certificates, the connector must ask for them, and the transport checks them by its own files. Over HTTP/2, a stream that
-     * ends resets only its own HTTP/2 stream.
+     * <p>That server owns the connections, so it has to limit them: of {@link Builder#access} only the minimum body
+     * rate applies, and a warning says so. Its connector also does the TLS handshake. If {@link Builder#tls} requires
+     * client certificates, the connector must request them, and the transport verifies them against its own files.
+     * Over HTTP/2, a stream that ends resets only its own HTTP/2 stream.
      *
-     * @param context must be at the root, because peers expect {@code /raft} there. The idle timeout of its server must be longer
-     *     than {@link Builder#streamTimeout}
+     * @param context must be at the root, where peers expect {@code /raft}. The idle timeout of its server must exceed
+     *     {@link Builder#streamTimeout}
      */
-    public void mountOn(ServletContextHandler context) {
-        transport.mountOn(context);
-    }
+    void mountOn(ServletContextHandler context);
+
+    /** The effective memory limits, configured or derived from the heap. */
+    HeapLimits limits();
+
+    /**
+     * The threads on which all peers depend, by name: the timer, the pool, the writers and each selector. For health
+     * checks: if one does not run a task within seconds, something blocks it, such as a callback.
+     */
+    Map<String, Executor> threads();
 
     /** Dials, fills and closes single streams, for a relay with a {@link Builder#coupler}. */
-    public StreamControl streams() {
-        return transport.streams();
-    }
+    StreamControl streams();
 
-    /** How many connections {@link Builder#access} has closed, by reason, such as {@code slow_headers}. Counts of 0 are absent. */
-    public SortedMap<String, Long> refusedConnections() {
-        return transport.refusedConnections();
-    }
+    /** The number of connections that {@link Builder#access} closed, by reason, such as {@code slow_headers}. */
+    SortedMap<String, Long> refusedConnections();
 
-    /** How many requests got a response with a status of 400 or above, by status. */
-    public SortedMap<Integer, Long> refusedRequests() {
-        return transport.refusedRequests();
-    }
+    /** The number of responses with a status of 400 or above, by status. */
+    SortedMap<Integer, Long> refusedRequests();
 
-    @Override
-    public void start() {
-        transport.start();
-    }
+    /**
+     * The settings of a transport. Each method throws {@link IllegalArgumentException} for a value outside its range;
+     * {@link #build} checks the combination. Durations are from 100 ms to 365 days unless stated. Not thread-safe.
+     */
+    final class Builder {
+        /** Leaves several milliseconds for the intervals that derive from a timeout. */
+        private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
 
-    @Override
-    public void send(Envelope envelope) {
-        transport.send(envelope);
-    }
+        /** As good as never, and far from overflowing in nanoseconds. */
+        private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
-    @Override
-    public void sendAll(List<Envelope> envelopes) {
-        transport.sendAll(envelopes);
-    }
+        private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
-    @Override
-    public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
-        return transport.sendSnapshot(message, data);
-    }
+        /** A peer may use half of the receive budget, so the budget must hold the largest message twice. */
+        private static final int BUDGET_PER_MESSAGE = 2;
 
-    @Override
-    public CompletionStage<Void> sendSnapshot(Message message, Path data) {
-        return transport.sendSnapshot(message, data);
-    }
+        /** A post needs twice as much, because its body and its decoded message are in memory together. */
+        private static final int BUDGET_PER_POST = 4;
 
-    @Override
-    public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
-        return transport.sendSnapshot(message, data, size);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data) {
-        return transport.sendSnapshot(snapshot, data);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data) {
-        return transport.sendSnapshot(snapshot, data);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
-        return transport.sendSnapshot(snapshot, data, size);
-    }
-
-    @Override
-    public void setSnapshotRate(long bytesPerSecond) {
-        transport.setSnapshotRate(bytesPerSecond);
-    }
-
-    @Override
-    public long snapshotRate() {
-        return transport.snapshotRate();
-    }
-
-    @Override
-    public void addPeer(MemberId id, List<URI> urls) {
-        transport.addPeer(id, urls);
-    }
-
-    @Override
-    public void addPeer(MemberId id, List<URI> urls, Dialect dialect) {
-        transport.addPeer(id, urls, dialect);
-    }
-
-    @Override
-    public void updatePeer(MemberId id, List<URI> urls) {
-        transport.updatePeer(id, urls);
-    }
-
-    @Override
-    public void removePeer(MemberId id) {
-        transport.removePeer(id);
-    }
-
-    @Override
-    public void addRemote(MemberId id, List<URI> urls) {
-        transport.addRemote(id, urls);
-    }
-
-    @Override
-    public Optional<Instant> activeSince(MemberId id) {
-        return transport.activeSince(id);
-    }
-
-    @Override
-    public int activePeers() {
-        return transport.activePeers();
-    }
-
-    @Override
-    public TransportStatus status() {
-        return transport.status();
-    }
-
-    @Override
-    public void pause(MemberId id) {
-        transport.pause(id);
-    }
-
-    @Override
-    public void resume(MemberId id) {
-        transport.resume(id);
-    }
-
-    @Override
-    public void close() {
-        transport.close();
-    }
-
-    @Override
-    public String toString() {
-        return transport.toString();
-    }
-
-    /** The options of a transport. {@link #build} validates them as a whole. Durations are from 1 ms to 365 days. Not thread-safe. */
-    public static final class Builder {
-
-        private final TransportConfig.Builder config;
+        private final MemberId member;
+        private final ClusterId cluster;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<MemberId, List<URI>> peers = new LinkedHashMap<>();
         private final List<TransportListener> listeners = new ArrayList<>();
-        private Consumer<ListeningTransport.Builder> snapshots = parts -> {};
-        private @Nullable FileSnapshotStore uploads;
+        private List<URI> peerUrls = List.of();
+        private ServerVersion serverVersion = ServerVersion.DEFAULT;
+        private Dialect peerDialect = Dialect.PUSH;
+        private RemotePolicy remotePolicy = RemotePolicy.DENY;
         private StreamCoupler coupler = StreamCoupler.NONE;
-        private long receiveBytes = HeapLimits.OF_JVM.receiveBytes();
+
+        private boolean groups;
+        private boolean unknownTypes;
+        private Duration heartbeatCoalescing = Duration.ZERO;
+
+        private Function<RaftCallback, SnapshotReceiver> snapshots = callback -> SnapshotReceiver.NONE;
+        private @Nullable FileSnapshotStore uploads;
+        private long snapshotRate;
+        private Duration snapshotTimeout = Timers.DEFAULT_SNAPSHOT_TIMEOUT;
+
+        private @Nullable PeerTls tlsFiles;
+        private @Nullable TlsContext tlsContext;
+        private boolean listensWithTls;
+        private boolean onlyDialsWithTls;
+
+        private @Nullable URI forwardProxy;
+        private Checksums checksums = Checksums.AUTO;
+        private @Nullable Compression compression;
+        private Duration unreachableTimeout = Timers.DEFAULT_UNREACHABLE_TIMEOUT;
+        private @Nullable Duration streamTimeout;
+        private Duration proxiedStreamAge = Timers.DEFAULT_PROXIED_STREAM_AGE;
+        private Duration slowDelay = Timers.DEFAULT_SLOW_DELAY;
+        private Duration closeTimeout = Timers.DEFAULT_CLOSE_TIMEOUT;
+
+        private @Nullable Integer maxMessageBytes;
+        private @Nullable Integer maxPostBytes;
+        private int maxQueueBytes = HeapLimits.OF_JVM.queueBytes();
+        private @Nullable ReceiveBudget receiveBudget;
+        private AccessLimits access = AccessLimits.OF_JVM;
+        private @Nullable Executor executor;
+        private @Nullable ScheduledExecutorService scheduler;
 
         private Builder(MemberId member, ClusterId cluster) {
-            config = TransportConfig.builder(
-                    Objects.requireNonNull(member, "member"), Objects.requireNonNull(cluster, "cluster"));
+            this.member = requireNonNull(member, "member");
+            this.cluster = requireNonNull(cluster, "cluster");
         }
 
         /**
-         * Listens for peers at an address; several calls add several addresses. Default: nowhere.
+         * Listens for peers on an address. Each call adds one. Default: none.
          *
          * @param host a host name or address of this machine
-         * @param port 0 to 65535; 0 takes a free port, which {@link JettyRaftTransport#urls} names
+         * @param port 0 to 65535; 0 picks a free port, see {@link JettyRaftTransport#urls}
          */
         public Builder listen(String host, int port) {
             addresses.add(new InetSocketAddress(host, port));
@@ -258,295 +186,39 @@ public final class JettyRaftTransport implements RaftTransport {
         /**
          * Adds a peer, as {@link RaftTransport#addPeer(MemberId, List)} does later.
          *
+         * @param id not this member's
          * @param urls one or more of the form {@code http://host:port} or {@code https://host:port}
-         * @throws IllegalArgumentException if a URL has another form, or there is none
          */
         public Builder peer(MemberId id, String... urls) {
+            check(!id.equals(member), "member " + id + " is this member itself, not a peer");
             peers.put(id, PeerUrls.check(Stream.of(urls).map(URI::create).toList()));
             return this;
         }
 
-        /**
-         * Stores the data of received snapshots, and then gives their messages to Raft. Default: such snapshots are refused.
-         *
-         * @param store a {@link FileSnapshotStore} also takes resumable uploads. Any other needs {@link #snapshotUploads} for that
-         */
-        public Builder snapshots(SnapshotStore store) {
-            snapshots = parts -> parts.snapshots(store);
-            return this;
-        }
-
-        /** Takes the snapshots that come with data, instead of {@link #snapshots}. Resumable uploads need {@link #snapshotUploads}. */
-        public Builder snapshotReceiver(SnapshotReceiver receiver) {
-            snapshots = parts -> parts.snapshotReceiver(receiver);
-            return this;
-        }
-
-        /**
-         * Keeps resumable uploads in the directory of a store, and within its quota, until they are complete. Default: the store of
-         * {@link #snapshots} if that is a {@link FileSnapshotStore}; otherwise peers send each snapshot as one request.
-         */
-        public Builder snapshotUploads(FileSnapshotStore store) {
-            uploads = Objects.requireNonNull(store, "store");
-            return this;
-        }
-
-        /** The first value of {@link RaftTransport#setSnapshotRate}: 32 KiB per second or more. Default 0, no limit. */
-        public Builder snapshotRate(long bytesPerSecond) {
-            config.snapshotRate(bytesPerSecond);
-            return this;
-        }
-
-        /** How many snapshots are sent at a time, to all peers together: 1 to 16. Further ones wait, and peers take turns. Default 4. */
-        public Builder concurrentSnapshots(int count) {
-            config.concurrentSnapshots(count);
-            return this;
-        }
-
-        /** Adds a listener, such as one for metrics. Listeners are called in the order in which they were added. */
-        public Builder listener(TransportListener listener) {
-            listeners.add(Objects.requireNonNull(listener, "listener"));
-            return this;
-        }
-
-        /** Couples this transport's streams to those of another one, in a relay. Default {@link StreamCoupler#NONE}. */
-        public Builder coupler(StreamCoupler coupler) {
-            this.coupler = coupler;
-            return this;
-        }
-
-        /**
-         * Uses TLS wherever this member listens, and shows its certificate to the peers whose URLs are {@code https}. The files are
-         * read again when they change. Default: it listens without TLS, and verifies {@code https} peers as the JVM does.
-         */
-        public Builder tls(PeerTls files) {
-            config.tls(files);
-            return this;
-        }
-
-        /**
-         * Uses TLS with the user's own keys and trust, instead of {@link #tls}. The certificate of a peer that is dialled must be for
-         * the host in its URL. Unlike with {@link #tls}, the certificate of a peer that dials is not compared with the member that it
-         * claims to be, and open streams stay open when the context's keys or trust change.
-         *
-         * @param context initialized; used for listening and for dialling
-         * @param clientCertAuth whether peers that dial need a certificate that the context trusts
-         */
-        public Builder sslContext(SSLContext context, boolean clientCertAuth) {
-            config.sslContext(Objects.requireNonNull(context, "context"), clientCertAuth);
-            return this;
-        }
-
-        /**
-         * Uses TLS only towards the peers whose URLs are {@code https}, instead of {@link #tls}. This member listens without TLS, as behind
-         * a proxy that terminates it, and so cannot check who dials: {@link PeerTls#clientCertAuth} is refused.
-         *
-         * @param files {@link PeerTls#trusting} if this member needs no certificate. They are read again when they change
-         * @throws IllegalArgumentException if {@link #tls} was called
-         */
-        public Builder dialTls(PeerTls files) {
-            config.dialTls(Objects.requireNonNull(files, "files"));
-            return this;
-        }
-
-        /**
-         * The same with the user's own keys and trust, instead of {@link #sslContext}.
-         *
-         * @throws IllegalArgumentException if {@link #sslContext} was called
-         */
-        public Builder dialTls(SSLContext context) {
-            config.dialTls(Objects.requireNonNull(context, "context"));
-            return this;
-        }
-
-        /**
-         * Reaches all peers through {@code CONNECT} tunnels of a forward proxy, which also resolves their names. Default: none. Environment
-         * variables such as {@code HTTP_PROXY}, and the JVM's proxy properties, are ignored.
-         *
-         * @param url of the form {@code http://host:port}
-         */
-        public Builder forwardProxy(URI url) {
-            config.forwardProxy(Objects.requireNonNull(url, "url"));
-            return this;
-        }
-
-        /**
-         * When streams to and from peers of {@link Dialect#PUSH} have a CRC32C over each write. A mismatch closes the stream before any of
-         * the damaged bytes reach Raft. Default {@link Checksums#AUTO}: where there is no TLS.
-         */
-        public Builder checksums(Checksums when) {
-            config.checksums(Objects.requireNonNull(when, "when"));
-            return this;
-        }
-
-        /**
-         * Compresses streams and snapshots to and from the peers of {@link Dialect#PUSH} that have the same algorithm; others are not
-         * affected. Default: none. The sizes of compressed messages reveal something about their content, also under TLS:
-         * see docs/design/security.md.
-         *
-         * @param algorithm such as {@code new ZstdCompression()} of {@code rafthttp-zstd}
-         */
-        public Builder compression(Compression algorithm) {
-            config.compression(Objects.requireNonNull(algorithm, "algorithm"));
-            return this;
-        }
-
-        /**
-         * Runs all tasks on the user's executor, which the transport never shuts down. Default: a pool of up to 200 daemon threads.
-         *
-         * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The client and each
-         *     listening address keep a thread for their selector, and snapshots hold some while they are read and stored
-         */
-        public Builder executor(Executor executor) {
-            config.executor(executor);
-            return this;
-        }
-
-        /**
-         * Runs all timers on the user's scheduler, which the transport never shuts down. Default: one daemon thread.
-         *
-         * @param scheduler must have a thread that no other task blocks: timers write the link heartbeats
-         */
-        public Builder scheduler(ScheduledExecutorService scheduler) {
-            config.scheduler(scheduler);
-            return this;
-        }
-
-        /** Sets {@link #maxMessageBytes}, {@link #maxPostBytes}, the bytes of a {@link #queue} and {@link #receiveBytes}. Default {@link HeapLimits#OF_JVM}. */
-        public Builder limits(HeapLimits limits) {
-            config.limits(limits);
-            return receiveBytes(limits.receiveBytes());
-        }
-
-        /**
-         * Limits the memory for everything that is being received: bodies, decoded messages, and messages that Raft has not taken
-         * yet. A stream that exceeds the limit is closed, and a post gets 503. One peer may take half, and so may all posts together
-         * whose sender no certificate proves. 1 byte or more. Default {@link HeapLimits#receiveBytes}.
-         */
-        public Builder receiveBytes(long bytes) {
-            receiveBytes = bytes;
-            return this;
-        }
-
-        /** Where peers reach this member. Default: none announced. */
+        /** The URLs that this member advertises to its peers. Default: none. */
         public Builder peerUrls(List<URI> urls) {
-            config.peerUrls(urls);
+            peerUrls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
             return this;
         }
 
-        /** The version announced to peers: 3.0.0 or above, and not below the minimum of peers. Default 3.6.0. */
-        public Builder serverVersion(ServerVersion version) {
-            config.serverVersion(version);
-            return this;
-        }
-
-        /** The lowest version of a peer that is accepted, and at most the own one. Default 3.0.0. */
-        public Builder minClusterVersion(ServerVersion version) {
-            config.minClusterVersion(version);
-            return this;
-        }
-
-        /** Bounds of the queue of one lane to one peer: 1 to 1,048,576 messages, 1 byte or more. Default 4,096 and {@link HeapLimits#queueBytes}. */
-        public Builder queue(int messages, long bytes) {
-            config.queue(messages, bytes);
-            return this;
-        }
-
-        /** Posts to one peer: how many at a time (1 to 64), and how many messages may wait (1 or more). Default 4 and 64. */
-        public Builder pipeline(int inFlight, int queue) {
-            config.pipeline(inFlight, queue);
-            return this;
-        }
-
-        /** The largest message and frame, in bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#messageBytes}. */
-        public Builder maxMessageBytes(int bytes) {
-            config.maxMessageBytes(bytes);
-            return this;
-        }
-
-        /**
-         * The largest body of {@code POST /raft}, and the largest message (not data) of {@code POST /raft/snapshot}, in
-         * bytes: 1 KiB to 1 GiB. Default {@link HeapLimits#postBytes}.
-         */
-        public Builder maxPostBytes(int bytes) {
-            config.maxPostBytes(bytes);
-            return this;
-        }
-
-        /** How often a link heartbeat is written on each outbound stream; on an idle msgapp stream, a quarter as often. Default 500 ms. */
-        public Builder linkHeartbeatInterval(Duration interval) {
-            config.linkHeartbeatInterval(interval);
-            return this;
-        }
-
-        /**
-         * Silence after which a push stream is closed, which puts its last messages in doubt. Time for three retransmissions at the
-         * measured round trip is added. At least twice the heartbeat and idle acknowledgement intervals. Default 5 s.
-         */
-        public Builder streamTimeout(Duration timeout) {
-            config.streamTimeout(timeout);
-            return this;
-        }
-
-        /**
-         * Silence after which Raft is told that a peer is unreachable, while its streams stay open. Three round trips are added. At least
-         * twice the idle acknowledgement interval. In etcd's dialect at least 38 % of the read timeout applies. Default 1.5 s.
-         */
-        public Builder unreachableTimeout(Duration timeout) {
-            config.unreachableTimeout(timeout);
-            return this;
-        }
-
-        /**
-         * The age before which a push stream that passes an HTTP proxy is renewed, without a loss, because proxies end requests at a
-         * fixed age. Default 25 s: cloud load balancers allow 30 s, Traefik 60 s.
-         */
-        public Builder proxiedStreamAge(Duration age) {
-            config.proxiedStreamAge(age);
-            return this;
-        }
-
-        /** How often at the least to acknowledge: while messages flow, and while none do. Default 100 ms and 500 ms. */
-        public Builder acknowledgements(Duration flowing, Duration idle) {
-            config.acknowledgements(flowing, idle);
-            return this;
-        }
-
-        /** The dialect of peers that are added without saying theirs. Default {@link Dialect#PUSH}. */
+        /** The dialect of peers that are added without one. Default {@link Dialect#PUSH}. */
         public Builder peerDialect(Dialect dialect) {
-            config.peerDialect(dialect);
+            peerDialect = requireNonNull(dialect, "dialect");
             return this;
         }
 
-        /**
-         * In etcd's dialect: silence after which a stream is taken for dead, and the shortest pause before it is dialled
-         * again. Default 5 s and 100 ms, which are etcd's and the other end's as well.
-         */
-        public Builder pullStreams(Duration readTimeout, Duration redial) {
-            config.pullStreams(readTimeout, redial);
+        /** The etcd version announced to peers: 3.0.0 or above. Among etcd members, use theirs. Default 3.6.0. */
+        public Builder serverVersion(ServerVersion version) {
+            check(
+                    !version.isBefore(ServerVersion.MIN_CLUSTER),
+                    "the server version is " + version + ": expected at least " + ServerVersion.MIN_CLUSTER);
+            serverVersion = version;
             return this;
         }
 
-        /**
-         * How long connecting, and being accepted, may take, plus four measured round trips. Default 1 s. A dial after one that used up this time may take twice as long,
-         * and at most four times.
-         */
-        public Builder dialTimeout(Duration timeout) {
-            config.dialTimeout(timeout);
-            return this;
-        }
-
-        /** Jittered exponential backoff of dialling: from, to, and after a permanent refusal. Default 50 ms, 1 s, 5 s. */
-        public Builder redial(Duration min, Duration max, Duration afterRefusal) {
-            config.redial(min, max, afterRefusal);
-            return this;
-        }
-
-        /**
-         * How often each peer is probed. Default 3 s.
-         */
-        public Builder probeInterval(Duration interval) {
-            config.probeInterval(interval);
+        /** Decides which unknown members become remotes, up to 16. Default {@link RemotePolicy#DENY}. */
+        public Builder remotes(RemotePolicy policy) {
+            remotePolicy = requireNonNull(policy, "policy");
             return this;
         }
 
@@ -555,90 +227,379 @@ public final class JettyRaftTransport implements RaftTransport {
          * their senders drop them. Default false.
          */
         public Builder groups(boolean enabled) {
-            config.groups(enabled);
+            groups = enabled;
             return this;
         }
 
         /**
          * Whether {@link RaftCallback#process} also gets messages whose type has an unknown number. Protobuf keeps that
-         * number among the unknown fields: {@code hasType()} is false, and {@code getType()} returns MsgHup, which it is
-         * not. Default false: they are dropped and counted.
+         * number among the unknown fields: {@code hasType()} is false, and {@code getType()} returns MsgHup, which it
+         * is not. Default false: they are dropped and counted.
          */
         public Builder unknownTypes(boolean enabled) {
-            config.unknownTypes(enabled);
+            unknownTypes = enabled;
             return this;
         }
 
         /**
-         * How long the heartbeat of a group, or its response, may wait for those of other groups, to share a write with them: 0 to 1 s. It pays
-         * if the groups tick at different times. Default 0: only what is already queued is merged.
+         * How long a group's heartbeat, or its response, may wait to share a write with those of other groups: 0 to
+         * 1 s. Useful if the groups tick at different times. Default 0: only what is already queued is merged.
          */
         public Builder heartbeatCoalescing(Duration maxDelay) {
-            config.heartbeatCoalescing(maxDelay);
-            return this;
-        }
-
-        /** How much longer than usual messages to a peer must take to make it slow. Default 40 ms. */
-        public Builder slowDelay(Duration longer) {
-            config.slowDelay(longer);
+            heartbeatCoalescing = inRange("heartbeat coalescing", maxDelay, Duration.ZERO, Duration.ofSeconds(1));
             return this;
         }
 
         /**
-         * How long a snapshot may make no progress, through all its retries: its data brings nothing, or the peer stores nothing. The
-         * total time has no limit. A peer that says that it is still syncing, or waits for its Raft, gets twenty times as long. A
-         * receiver keeps a silent upload open for this time, and its file for an hour. Default 30 s.
+         * Stores the data of received snapshots, and then gives their messages to Raft. Default: such snapshots are
+         * rejected.
+         *
+         * @param store a {@link FileSnapshotStore} also takes resumable uploads. Any other needs {@link
+         *     #snapshotUploads} for that
+         */
+        public Builder snapshots(SnapshotStore store) {
+            snapshots = callback -> SnapshotReceiver.storing(store, callback);
+            return store instanceof FileSnapshotStore files && uploads == null ? snapshotUploads(files) : this;
+        }
+
+        /** Takes the snapshots that come with data, instead of {@link #snapshots}. */
+        public Builder snapshotReceiver(SnapshotReceiver receiver) {
+            snapshots = callback -> receiver;
+            return this;
+        }
+
+        /** Keeps resumable uploads in the directory of a store, and within its quota, until they are complete. */
+        public Builder snapshotUploads(FileSnapshotStore store) {
+            uploads = requireNonNull(store, "store");
+            return this;
+        }
+
+        /** The initial {@linkplain RaftTransport#setSnapshotRate rate limit}: 32 KiB/s or more. Default 0: no limit. */
+        public Builder snapshotRate(long bytesPerSecond) {
+            snapshotRate = SnapshotScheduler.checkRate(bytesPerSecond);
+            return this;
+        }
+
+        /**
+         * How long a snapshot may make no progress, across all its retries. Its total time is unlimited. A peer that
+         * reports that it is syncing, or waiting for its Raft, gets twenty times as long. A receiver keeps a silent
+         * upload open for this time, and its file for an hour. Default 30 s.
          */
         public Builder snapshotTimeout(Duration timeout) {
-            config.snapshotTimeout(timeout);
-            return this;
-        }
-
-        /** How long {@link RaftTransport#close} may take. Default 5 s. */
-        public Builder closeTimeout(Duration timeout) {
-            config.closeTimeout(timeout);
-            return this;
-        }
-
-        /** Which unknown members become remotes, and how many at the most. Default {@link RemotePolicy#DENY} and 16. */
-        public Builder remotes(RemotePolicy policy, int max) {
-            config.remotes(policy, max);
-            return this;
-        }
-
-        /** What senders may take of this member's peer port at the same time. Default {@link AccessLimits#OF_JVM}. */
-        public Builder access(AccessLimits limits) {
-            config.access(limits);
+            snapshotTimeout = inRange("the snapshot timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
             return this;
         }
 
         /**
-         * Makes the transport. Nothing runs before {@link RaftTransport#start}.
+         * Listens with TLS, and presents the certificate to peers with {@code https} URLs. The files are reloaded when
+         * they change. Default: listens without TLS, and verifies {@code https} peers against the JVM's trust store.
+         */
+        public Builder tls(PeerTls files) {
+            check(files.hasCertificate(), "listening with TLS needs a certificate: add one, or use dialTls");
+            tlsFiles = files;
+            listensWithTls = true;
+            return this;
+        }
+
+        /**
+         * Uses TLS with the application's own keys and trust, instead of {@link #tls}. The certificate of a dialed peer
+         * must match the host in its URL. Unlike with {@link #tls}, a client certificate is not compared with the
+         * member that the client claims to be, and open streams stay open when the context's keys or trust change.
+         *
+         * @param context initialized; used for listening and for dialing
+         * @param clientCertAuth whether peers that dial need a certificate that the context trusts
+         */
+        public Builder sslContext(SSLContext context, boolean clientCertAuth) {
+            tlsContext = new TlsContext(requireNonNull(context, "context"), clientCertAuth);
+            listensWithTls = true;
+            return this;
+        }
+
+        /**
+         * Uses TLS only to dial peers with {@code https} URLs, instead of {@link #tls}. This member listens without
+         * TLS, as it does behind a proxy that terminates TLS.
+         *
+         * @param files without {@link PeerTls#clientCertAuth}; {@link PeerTls#trusting} if this member needs no
+         *     certificate. They are reloaded when they change
+         */
+        public Builder dialTls(PeerTls files) {
+            check(!files.clientCertAuth(), "client certificates are required, but a plain listener cannot check one");
+            tlsFiles = files;
+            onlyDialsWithTls = true;
+            return this;
+        }
+
+        /** The same with the application's own keys and trust, instead of {@link #sslContext}. */
+        public Builder dialTls(SSLContext context) {
+            tlsContext = new TlsContext(requireNonNull(context, "context"), false);
+            onlyDialsWithTls = true;
+            return this;
+        }
+
+        /**
+         * Reaches all peers through {@code CONNECT} tunnels of a forward proxy, which also resolves their names.
+         * Default: none; {@code HTTP_PROXY} and the JVM's proxy properties are ignored.
+         *
+         * @param url of the form {@code http://host:port}
+         */
+        public Builder forwardProxy(URI url) {
+            Optional<String> reason = "http".equalsIgnoreCase(url.getScheme())
+                    ? PeerUrls.reasonAgainst(url)
+                    : Optional.of("its scheme is not http");
+            reason.ifPresent(why -> {
+                throw new IllegalArgumentException("the forward proxy is not of the form http://host:port: " + why);
+            });
+            forwardProxy = url;
+            return this;
+        }
+
+        /**
+         * When streams to and from {@link Dialect#PUSH} peers carry a CRC32C over each write. A mismatch closes the
+         * stream before a damaged byte reaches Raft. Default {@link Checksums#AUTO}: where there is no TLS.
+         */
+        public Builder checksums(Checksums when) {
+            checksums = requireNonNull(when, "when");
+            return this;
+        }
+
+        /**
+         * Compresses streams and snapshots to and from {@link Dialect#PUSH} peers that use the same algorithm.
+         * Compressed sizes can leak information, even with TLS. Default: none.
+         *
+         * @param algorithm such as {@code new ZstdCompression()} of {@code rafthttp-zstd}
+         */
+        public Builder compression(Compression algorithm) {
+            compression = requireNonNull(algorithm, "algorithm");
+            return this;
+        }
+
+        /**
+         * Silence after which a peer is reported as unreachable, while its streams stay open. Three round trips are
+         * added; in etcd's dialect it is at least 1.9 s. Raise it for slow links or long pauses: the dial timeout (1 s)
+         * and the default {@link #streamTimeout} grow in proportion. Default 1.5 s.
+         */
+        public Builder unreachableTimeout(Duration timeout) {
+            unreachableTimeout = inRange("the unreachable timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
+            return this;
+        }
+
+        /**
+         * Silence after which a push stream is closed, which puts its last messages in doubt. Time for three
+         * retransmissions is added. Link heartbeats and acknowledgements are sent every third of this timeout or of
+         * {@link #unreachableTimeout}, and at least every 500 ms, so lower either on all members or none. Default 5 s.
+         */
+        public Builder streamTimeout(Duration timeout) {
+            streamTimeout = inRange("the stream timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
+            return this;
+        }
+
+        /**
+         * The age before which a push stream through an HTTP proxy is renewed without loss, because proxies limit the
+         * duration of requests. Default 25 s: cloud load balancers allow 30 s, Traefik 60 s.
+         */
+        public Builder proxiedStreamAge(Duration age) {
+            proxiedStreamAge = inRange("the age of a proxied stream", age, MIN_TIMEOUT, MAX_TIMEOUT);
+            return this;
+        }
+
+        /** How much latency above a peer's usual one makes it slow: 1 ms or more. Default 40 ms. */
+        public Builder slowDelay(Duration delay) {
+            slowDelay = inRange("the slow delay", delay, Duration.ofMillis(1), MAX_TIMEOUT);
+            return this;
+        }
+
+        /** How long {@link RaftTransport#close} may take: 1 ms or more. Default 5 s. */
+        public Builder closeTimeout(Duration timeout) {
+            closeTimeout = inRange("the close timeout", timeout, Duration.ofMillis(1), MAX_TIMEOUT);
+            return this;
+        }
+
+        /**
+         * The largest message on a stream: 1 KiB to 1 GiB, and at most half of the heap and of the receive budget.
+         * Default {@link HeapLimits#messageBytes}.
+         */
+        public Builder maxMessageBytes(long bytes) {
+            maxMessageBytes = size("the message limit", bytes, HEAP_BYTES / BUDGET_PER_MESSAGE);
+            return this;
+        }
+
+        /**
+         * The largest posted message, excluding snapshot data: 1 KiB to 1 GiB, and at most a quarter of the heap and of
+         * the receive budget. Default {@link HeapLimits#postBytes}.
+         */
+        public Builder maxPostBytes(long bytes) {
+            maxPostBytes = size("the post limit", bytes, HEAP_BYTES / BUDGET_PER_POST);
+            return this;
+        }
+
+        /**
+         * The bytes that may wait in the queue of one lane to one peer, which also holds at most 4,096 messages: 1 KiB
+         * to 1 GiB, and at most the heap. Default {@link HeapLimits#queueBytes}.
+         */
+        public Builder maxQueueBytes(long bytes) {
+            maxQueueBytes = size("the queue limit", bytes, HEAP_BYTES);
+            return this;
+        }
+
+        /**
+         * Limits the memory for everything that is being received. A stream that exceeds it is closed, and a post gets
+         * 503. One peer may use half, and so may all posts whose sender has no certificate. Default: a budget of {@link
+         * HeapLimits#receiveBytes} for this transport alone, or more if the message or post limit needs it.
+         */
+        public Builder receiveBudget(ReceiveBudget budget) {
+            receiveBudget = requireNonNull(budget, "budget");
+            return this;
+        }
+
+        /** Limits connections and requests on the transport's own server. Default {@link AccessLimits#OF_JVM}. */
+        public Builder access(AccessLimits limits) {
+            access = requireNonNull(limits, "limits");
+            return this;
+        }
+
+        /**
+         * Runs all tasks on the application's executor, which the transport never shuts down. Default: a pool of up to
+         * 200 daemon threads.
+         *
+         * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The
+         *     client and each listening address keep a thread for their selector, and snapshots hold some
+         */
+        public Builder executor(Executor executor) {
+            this.executor = requireNonNull(executor, "executor");
+            return this;
+        }
+
+        /**
+         * Runs all timers on the application's scheduler, which the transport never shuts down. Default: one daemon
+         * thread.
+         *
+         * @param scheduler must have a thread that no other task blocks: timers write the link heartbeats
+         */
+        public Builder scheduler(ScheduledExecutorService scheduler) {
+            this.scheduler = requireNonNull(scheduler, "scheduler");
+            return this;
+        }
+
+        /** Adds a listener, such as one for metrics. Listeners are called in the order in which they were added. */
+        public Builder listener(TransportListener listener) {
+            listeners.add(requireNonNull(listener, "listener"));
+            return this;
+        }
+
+        /** Couples this transport's streams to those of another, in a relay. Default {@link StreamCoupler#NONE}. */
+        public Builder coupler(StreamCoupler coupler) {
+            this.coupler = requireNonNull(coupler, "coupler");
+            return this;
+        }
+
+        /**
+         * Creates the transport. Nothing runs before {@link RaftTransport#start}.
          *
          * @param callback the Raft node
-         * @throws IllegalArgumentException if an option is out of its range, a file of TLS cannot be used, or this member is among
-         *     its peers. The message names every validation error
-         * @throws IllegalStateException if the version of Jetty is not supported; the message says how to get one that is
+         * @throws IllegalArgumentException if settings contradict each other, or a TLS file cannot be used
+         * @throws IllegalStateException if the version of Jetty is not supported
          */
         public JettyRaftTransport build(RaftCallback callback) {
-            ListeningTransport.Builder parts = ListeningTransport.builder(
-                            config.build(), Objects.requireNonNull(callback, "callback"))
-                    .listeners(listeners)
-                    .coupler(coupler)
-                    .receiveBytes(receiveBytes);
-            snapshots.accept(parts);
-            if (uploads != null) {
-                parts.snapshotUploads(uploads);
+            requireNonNull(callback, "callback");
+            check(
+                    !(listensWithTls && onlyDialsWithTls),
+                    "dialTls is set together with tls or sslContext: expected only one of them");
+            check(
+                    tlsFiles == null || tlsContext == null,
+                    "both TLS files and an SSLContext are set: expected only one of them");
+            ReceiveBudget budget = receiveBudget != null ? receiveBudget : defaultBudget();
+            TransportRuntime runtime = new TransportRuntime(
+                    config(limits(budget.memory.maxBytes())), callback, listeners, coupler, budget.memory);
+            JettyRaftTransport transport =
+                    new ListeningTransport(runtime, addresses, snapshots.apply(callback), Optional.ofNullable(uploads));
+            peers.forEach(transport::addPeer);
+            return transport;
+        }
+
+        private ReceiveBudget defaultBudget() {
+            long needed = Math.max(
+                    (long) BUDGET_PER_MESSAGE * requireNonNullElse(maxMessageBytes, 0),
+                    (long) BUDGET_PER_POST * requireNonNullElse(maxPostBytes, 0));
+            return new ReceiveBudget(Math.max(needed, HeapLimits.OF_JVM.receiveBytes()));
+        }
+
+        private HeapLimits limits(long budget) {
+            return new HeapLimits(
+                    fit("message", maxMessageBytes, HeapLimits.OF_JVM.messageBytes(), budget / BUDGET_PER_MESSAGE),
+                    fit("post", maxPostBytes, HeapLimits.OF_JVM.postBytes(), budget / BUDGET_PER_POST),
+                    maxQueueBytes,
+                    budget);
+        }
+
+        /** A default shrinks to what the receive budget allows. An explicit limit that is larger could never be met. */
+        private static int fit(String what, @Nullable Integer explicit, int byDefault, long allowed) {
+            if (explicit == null) {
+                return (int) Math.min(byDefault, allowed);
             }
-            addresses.forEach(address -> parts.listen(address.getHostString(), address.getPort()));
-            ListeningTransport transport = parts.build();
-            try {
-                peers.forEach(transport::addPeer);
-            } catch (IllegalArgumentException e) {
-                transport.close();
-                throw e;
+            check(
+                    explicit <= allowed,
+                    "the " + what + " limit is " + explicit + " bytes, but the receive budget allows only " + allowed);
+            return explicit;
+        }
+
+        private TransportConfig config(HeapLimits limits) {
+            Timers timers = Timers.of(
+                    unreachableTimeout,
+                    requireNonNullElse(streamTimeout, Timers.defaultStreamTimeout(unreachableTimeout)),
+                    snapshotTimeout,
+                    proxiedStreamAge,
+                    closeTimeout,
+                    slowDelay);
+            return new TransportConfig(
+                    member,
+                    cluster,
+                    peerUrls,
+                    serverVersion,
+                    peerDialect,
+                    remotePolicy,
+                    groups,
+                    unknownTypes,
+                    heartbeatCoalescing,
+                    timers,
+                    Capacities.DEFAULT,
+                    limits,
+                    access,
+                    snapshotRate,
+                    Optional.ofNullable(tlsFiles),
+                    Optional.ofNullable(tlsContext),
+                    onlyDialsWithTls,
+                    Optional.ofNullable(forwardProxy),
+                    checksums,
+                    Optional.ofNullable(compression),
+                    Optional.ofNullable(executor),
+                    Optional.ofNullable(scheduler));
+        }
+
+        private static int size(String what, long bytes, long heapAllows) {
+            long max = Math.min(1 << 30, heapAllows);
+            check(
+                    bytes >= 1 << 10 && bytes <= max,
+                    what + " is " + bytes + " bytes: expected 1024 to " + max
+                            + (max == heapAllows ? " with a heap of " + HEAP_BYTES : ""));
+            return (int) bytes;
+        }
+
+        private static Duration inRange(String what, Duration value, Duration min, Duration max) {
+            check(
+                    value.compareTo(min) >= 0 && value.compareTo(max) <= 0,
+                    what + " is " + text(value) + ": expected " + text(min) + " to " + text(max));
+            return value;
+        }
+
+        /** Turns {@code PT1M0.5S} into {@code 1m0.5s}, as Go prints a duration. */
+        private static String text(Duration duration) {
+            return duration.toString().substring(2).toLowerCase(Locale.ROOT);
+        }
+
+        private static void check(boolean condition, String error) {
+            if (!condition) {
+                throw new IllegalArgumentException(error);
             }
-            return new JettyRaftTransport(transport);
         }
     }
 }

@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -20,6 +19,7 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.ReceiveBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,9 +100,9 @@ class GroupsIT {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1))
                         .listen("127.0.0.1", 0)
                         .groups(true)
-                        .limits(HeapLimits.of(256 << 20))
+                        .maxQueueBytes(16 << 20)
+                        .receiveBudget(new ReceiveBudget(64 << 20))
                         .snapshots(new FileSnapshotStore(folder.resolve(id.toString())))
-                        .dialTimeout(LIMIT)
                         .streamTimeout(LIMIT)
                         .unreachableTimeout(LIMIT))
                 .build(callback);
@@ -198,7 +198,7 @@ class GroupsIT {
     void shouldLoseNothingOfOtherGroupsWhenOneFloodsAndOneTakesNothing(HttpProxy.Chunked chunked) throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         b.stalled.put(2L, stall);
-        connect(b, chunked, options -> options.receiveBytes(64 << 20));
+        connect(b, chunked, options -> options.receiveBudget(new ReceiveBudget(64 << 20)));
 
         for (int round = 0; round < 4; round++) {
             for (int i = 0; i < 8; i++) {
@@ -229,7 +229,7 @@ class GroupsIT {
     void shouldApplyBackpressureToTheStreamWhenTheBacklogsOfAllGroupsFillTheirMemory() throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         LongStream.rangeClosed(1, 200).forEach(group -> b.stalled.put(group, stall));
-        connect(b, HttpProxy.Chunked.PASSED, options -> options.receiveBytes(8 << 20));
+        connect(b, HttpProxy.Chunked.PASSED, options -> options.receiveBudget(new ReceiveBudget(8 << 20)));
 
         sendRound(1, 200, app(0, MIB.substring(0, 30_000)));
 

@@ -6,13 +6,12 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -47,8 +46,8 @@ class LargeSnapshotIT {
                 received[1] = checksum.getValue();
                 return RaftCallback.TAKEN;
             };
-            try (ListeningTransport from = member(1, SnapshotReceiver.NONE);
-                    ListeningTransport to = member(2, receiver)) {
+            try (JettyRaftTransport from = member(1, SnapshotReceiver.NONE);
+                    JettyRaftTransport to = member(2, receiver)) {
                 from.addPeer(new MemberId(2), to.urls());
                 to.addPeer(new MemberId(1), from.urls());
                 GeneratedData snapshotData = new GeneratedData(1, SNAPSHOT_DATA_BYTES);
@@ -65,15 +64,12 @@ class LargeSnapshotIT {
             return TestMember.message(MessageType.MsgSnap, 1, 2, 0);
         }
 
-        private static ListeningTransport member(long id, SnapshotReceiver receiver) {
-            ListeningTransport transport = ListeningTransport.builder(
-                            TransportConfig.builder(new MemberId(id), new ClusterId(0xcafe))
-                                    .dialTimeout(Duration.ofSeconds(30))
-                                    .build(),
-                            new RecordingCallback())
+        private static JettyRaftTransport member(long id, SnapshotReceiver receiver) {
+            JettyRaftTransport transport = JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
+                    .unreachableTimeout(Duration.ofSeconds(30))
                     .listen("127.0.0.1", 0)
                     .snapshotReceiver(receiver)
-                    .build();
+                    .build(new RecordingCallback());
             transport.start();
             return transport;
         }

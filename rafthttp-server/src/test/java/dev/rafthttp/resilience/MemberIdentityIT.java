@@ -61,7 +61,7 @@ class MemberIdentityIT {
         TestMember member = new TestMember(
                 id,
                 (lane, message) -> received.add(message),
-                config -> config.tls(tls).dialTimeout(Duration.ofSeconds(20)));
+                config -> config.tls(tls).unreachableTimeout(Duration.ofSeconds(20)));
         members.add(member);
         return member;
     }

@@ -12,8 +12,6 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -25,6 +23,7 @@ import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,11 +72,9 @@ class PeerTlsIT {
                         .add(message),
                 config -> config.tls(tls)
                         // Also how long a probe may take, with its handshake.
-                        .probeInterval(Duration.ofSeconds(2))
-                        .dialTimeout(Duration.ofSeconds(10))
+                        .unreachableTimeout(Duration.ofSeconds(10))
                         // No stream may end because the machine is busy.
-                        .streamTimeout(LIMIT)
-                        .pullStreams(LIMIT, Duration.ofMillis(50)));
+                        .streamTimeout(LIMIT));
         members.add(member);
         return member;
     }
@@ -131,8 +128,8 @@ class PeerTlsIT {
         CRC32C checksum = new CRC32C();
         AtomicLong bytes = new AtomicLong();
         GeneratedData snapshotData = new GeneratedData(1, 10 << 20);
-        try (ListeningTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
-                ListeningTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
+        try (JettyRaftTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
+                JettyRaftTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
                     for (byte[] part = content.readNBytes(1 << 16);
                             part.length > 0;
                             part = content.readNBytes(1 << 16)) {
@@ -153,16 +150,13 @@ class PeerTlsIT {
         }
     }
 
-    private static ListeningTransport transport(long id, PeerTls tls, SnapshotReceiver receiver) {
-        ListeningTransport transport = ListeningTransport.builder(
-                        TransportConfig.builder(new MemberId(id), new ClusterId(0xcafe))
-                                .tls(tls)
-                                .dialTimeout(LIMIT)
-                                .build(),
-                        new RecordingCallback())
+    private static JettyRaftTransport transport(long id, PeerTls tls, SnapshotReceiver receiver) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
+                .tls(tls)
+                .unreachableTimeout(LIMIT)
                 .listen("127.0.0.1", 0)
                 .snapshotReceiver(receiver)
-                .build();
+                .build(new RecordingCallback());
         transport.start();
         return transport;
     }

@@ -7,11 +7,11 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ abstract class ProxyFixture {
     private final TestMember receiver;
     final HttpProxy proxy;
 
-    ProxyFixture(UnaryOperator<TransportConfig.Builder> configured) throws IOException {
+    ProxyFixture(UnaryOperator<JettyRaftTransport.Builder> configured) throws IOException {
         sender = new TestMember(1, (lane, message) -> {}, configured);
         receiver = new TestMember(2, (lane, message) -> receivedOn(lane).add(message), configured);
         proxy = new HttpProxy(receiver.url(), HttpProxy.Chunked.PASSED);

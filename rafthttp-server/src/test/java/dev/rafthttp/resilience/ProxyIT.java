@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 @Tag("network")
 class ProxyIT extends ProxyFixture {
     ProxyIT() throws IOException {
-        super(builder -> builder.dialTimeout(Duration.ofSeconds(3))
-                .unreachableTimeout(Duration.ofSeconds(5))
+        super(builder -> builder.unreachableTimeout(Duration.ofSeconds(5))
+                .streamTimeout(Duration.ofSeconds(5))
                 .proxiedStreamAge(Duration.ofSeconds(1)));
     }
 

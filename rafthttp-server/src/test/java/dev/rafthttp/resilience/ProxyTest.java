@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** A proxy that takes no chunked request, and no body above 1 MB. */
 class ProxyTest extends ProxyFixture {
     ProxyTest() throws IOException {
-        super(builder -> builder.dialTimeout(LIMIT).streamTimeout(LIMIT).unreachableTimeout(LIMIT));
+        super(builder -> builder.streamTimeout(LIMIT).unreachableTimeout(LIMIT));
     }
 
     @Test

@@ -21,7 +21,7 @@ class SlowPeerTest {
     private final TestMember a = new TestMember(
             1,
             (lane, message) -> {},
-            config -> config.linkHeartbeatInterval(Duration.ofMillis(50)).slowDelay(Duration.ofMillis(200)));
+            config -> config.unreachableTimeout(Duration.ofMillis(150)).slowDelay(Duration.ofMillis(200)));
     private final TestMember b = new TestMember(2, (lane, message) -> {});
     private final TcpLink link = new TcpLink(b.url());
 

@@ -94,7 +94,7 @@ class SnapshotUploadIT {
     private JettyRaftTransport.Builder member(MemberId id) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe));
         return (compressing.contains(id) ? builder.compression(deflate) : builder)
-                .dialTimeout(PATIENCE)
+                .unreachableTimeout(PATIENCE)
                 .streamTimeout(PATIENCE)
                 .snapshotTimeout(PATIENCE)
                 .listener(peer -> new PeerListener() {

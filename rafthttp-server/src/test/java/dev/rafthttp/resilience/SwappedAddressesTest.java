@@ -27,7 +27,7 @@ class SwappedAddressesTest {
     private final Queue<Message> atOthers = new ConcurrentLinkedQueue<>();
     // A post that cannot connect in time is not refused.
     private final TestMember one =
-            new TestMember(1, (lane, message) -> {}, config -> config.dialTimeout(Duration.ofSeconds(20)));
+            new TestMember(1, (lane, message) -> {}, config -> config.unreachableTimeout(Duration.ofSeconds(20)));
     private final TestMember two = new TestMember(2, (lane, message) -> atOthers.add(message));
     private final TestMember three = new TestMember(3, (lane, message) -> atOthers.add(message));
 

@@ -10,12 +10,11 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -31,7 +30,7 @@ import java.util.function.UnaryOperator;
 /** A member of a test's cluster: a transport on a free port, and a callback that notes what it is told. */
 final class TestMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
-    private final ListeningTransport transport;
+    private final JettyRaftTransport transport;
 
     private final BiConsumer<Lane, Message> inbox;
 
@@ -53,17 +52,15 @@ final class TestMember implements RaftCallback, AutoCloseable {
         this(id, inbox, builder -> builder);
     }
 
-    TestMember(long id, BiConsumer<Lane, Message> inbox, UnaryOperator<TransportConfig.Builder> configured) {
+    TestMember(long id, BiConsumer<Lane, Message> inbox, UnaryOperator<JettyRaftTransport.Builder> configured) {
         this.id = new MemberId(id);
         this.inbox = inbox;
         this.backpressure = new Backpressure(message -> inbox.accept(Lane.PIPELINE, message));
-        TransportConfig config = configured
-                .apply(TransportConfig.builder(this.id, new ClusterId(0xcafe)))
-                .build();
-        transport = ListeningTransport.builder(config, this)
+        transport = configured
+                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe)))
                 .listen("127.0.0.1", 0)
-                .listeners(List.of(new LaneMetrics()))
-                .build();
+                .listener(new LaneMetrics())
+                .build(this);
         transport.start();
     }
 
@@ -81,7 +78,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
         return id;
     }
 
-    ListeningTransport transport() {
+    JettyRaftTransport transport() {
         return transport;
     }
 

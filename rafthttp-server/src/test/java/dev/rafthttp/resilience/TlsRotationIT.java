@@ -65,10 +65,8 @@ class TlsRotationIT {
                 id,
                 (lane, message) -> {},
                 config -> config.tls(tls)
-                        .dialTimeout(Duration.ofSeconds(20))
                         .streamTimeout(PATIENCE)
-                        .unreachableTimeout(PATIENCE)
-                        .pullStreams(PATIENCE, Duration.ofMillis(50)));
+                        .unreachableTimeout(PATIENCE));
         members.add(member);
         return member;
     }
@@ -82,10 +80,8 @@ class TlsRotationIT {
                         .peerDialect(dialect)
                         // Unused connections with earlier certificates are closed after some seconds.
                         .access(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0, 0))
-                        .dialTimeout(Duration.ofSeconds(20))
                         .streamTimeout(PATIENCE)
-                        .unreachableTimeout(PATIENCE)
-                        .pullStreams(PATIENCE, Duration.ofMillis(50)));
+                        .unreachableTimeout(PATIENCE));
         members.add(member);
         return member;
     }

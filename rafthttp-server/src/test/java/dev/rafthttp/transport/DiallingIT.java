@@ -214,12 +214,12 @@ class DiallingIT {
         PeerTls trusting = PeerTls.trusting(caFile());
 
         assertRefused(builder -> builder.dialTls(mutual), "a plain listener cannot check one");
-        assertRefused(builder -> builder.tls(trusting), "there is no certificate for listening");
+        assertRefused(builder -> builder.tls(trusting), "listening with TLS needs a certificate");
         assertRefused(
-                builder -> builder.tls(mutual).dialTls(trusting), "TLS is set for listening and dialling already");
+                builder -> builder.tls(mutual).dialTls(trusting), "dialTls is set together with tls");
         assertRefused(
                 builder -> builder.forwardProxy(URI.create("https://proxy:3128")),
-                "forward proxy \"https://proxy:3128\" is not of the form http://host:port");
+                "forward proxy is not of the form http://host:port");
     }
 
     private void assertRefused(UnaryOperator<JettyRaftTransport.Builder> options, String why) {

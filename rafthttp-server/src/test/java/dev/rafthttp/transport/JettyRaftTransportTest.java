@@ -11,8 +11,6 @@ import ch.qos.logback.core.AppenderBase;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -135,16 +133,14 @@ class JettyRaftTransportTest {
                 released.await();
             }
         });
-        TransportConfig config = TransportConfig.builder(ID, CLUSTER).build();
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(2)
                 .setTo(1)
                 .build();
-        // The health check of the project's own programs, which is not API.
-        try (ListeningTransport transport = ListeningTransport.builder(config, raft)
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(ID, CLUSTER)
                         .listen("127.0.0.1", 0)
-                        .build();
+                        .build(raft);
                 JettyRaftTransport sender =
                         JettyRaftTransport.builder(new MemberId(2), CLUSTER).build(callback)) {
             transport.start();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Batches over real sockets, through the public API. {@code BatchTest} counts their writes. */
 class SendListTest {
-    private static final int QUEUE = 64;
+    private static final int QUEUE = 4096;
 
     private final RecordingCallback receiver = new RecordingCallback();
     private final RecordingListener listener = new RecordingListener();
@@ -31,8 +31,7 @@ class SendListTest {
 
     private static JettyRaftTransport.Builder member(long id) {
         return JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
-                .listen("127.0.0.1", 0)
-                .queue(QUEUE, 1 << 20);
+                .listen("127.0.0.1", 0);
     }
 
     @BeforeEach
@@ -78,7 +77,7 @@ class SendListTest {
     /** Whether any is dropped depends on the socket, and on what other threads write. */
     @Test
     void shouldDeliverInOrderOrCountADropWhenAListIsLongerThanTheQueue() {
-        List<Message> batch = LongStream.rangeClosed(1, 10 * QUEUE)
+        List<Message> batch = LongStream.rangeClosed(1, 3 * QUEUE)
                 .mapToObj(TestMessages::app)
                 .toList();
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.LogNames;
@@ -23,7 +24,6 @@ import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.proxy.MemberProxies;
-import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
@@ -121,7 +121,7 @@ public final class Relay implements Service {
                 proxies::uplinks,
                 metricsApi,
                 health,
-                Json.version(MemberProxy.DEFAULT_VERSION, MemberProxy.MIN_CLUSTER_VERSION));
+                Json.version(ServerVersion.DEFAULT));
         api = new ApiServer(
                 options.listenNode(),
                 options.token(),

@@ -10,14 +10,13 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -139,16 +138,13 @@ class ForwardedMessagesIT {
     }
 
     /** An etcd member, as far as its transport goes. */
-    private ListeningTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
+    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
         URI target = targets.get(id);
-        ListeningTransport transport = ListeningTransport.builder(
-                        TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(frontends.get(id)))
-                                .peerDialect(Dialect.ETCD)
-                                .build(),
-                        inbox)
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
+                .peerUrls(List.of(frontends.get(id)))
+                .peerDialect(Dialect.ETCD)
                 .listen(target.getHost(), target.getPort())
-                .build();
+                .build(inbox);
         running.add(0, transport);
         frontends.forEach((peer, frontend) -> {
             if (!peer.equals(id)) {
@@ -160,8 +156,8 @@ class ForwardedMessagesIT {
     }
 
     private void forwardFromC() {
-        ListeningTransport a = member(Relays.A, frontendsOfA, inboxOfA);
-        ListeningTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
+        JettyRaftTransport a = member(Relays.A, frontendsOfA, inboxOfA);
+        JettyRaftTransport c = member(Relays.C, frontendsOfC, new RecordingCallback());
         // By the stream, not by a post.
         await().atMost(LIMIT).until(() -> isAttached(c) && isAttached(a));
         // On a busy machine a first stream may be given up, with what is on it.
@@ -194,7 +190,7 @@ class ForwardedMessagesIT {
         return inboxOfA.processed().contains(message);
     }
 
-    private static boolean isAttached(ListeningTransport transport) {
+    private static boolean isAttached(JettyRaftTransport transport) {
         return transport.status().peers().stream()
                 .anyMatch(peer -> peer.lanes().get(Lane.MESSAGE).attached());
     }

@@ -8,15 +8,14 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
@@ -115,15 +114,13 @@ class GoldenRelayIT {
         RecordingCallback raft = new RecordingCallback();
         Thread writing = new Thread(() -> write(golden, raft), "writer");
         writing.start();
-        TransportConfig config = TransportConfig.builder(READER, Relays.CLUSTER)
+        try (JettyRaftTransport member = JettyRaftTransport.builder(READER, Relays.CLUSTER)
                 .peerUrls(List.of(frontendOfReader))
                 .peerDialect(Dialect.ETCD)
                 // Only the first stream brings the capture, so no dial may be given up.
-                .dialTimeout(Duration.ofSeconds(20))
-                .build();
-        try (ListeningTransport member = ListeningTransport.builder(config, raft)
+                .unreachableTimeout(Duration.ofSeconds(20))
                 .listen(reader.getHost(), reader.getPort())
-                .build()) {
+                .build(raft)) {
             member.addPeer(WRITER, List.of(frontendOfWriter));
             member.start();
 

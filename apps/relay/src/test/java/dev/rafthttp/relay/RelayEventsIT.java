@@ -10,11 +10,10 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -80,15 +79,12 @@ class RelayEventsIT {
     }
 
     /** An etcd member, as far as its transport goes. */
-    private ListeningTransport startMember(MemberId id, URI listen) {
-        ListeningTransport transport = ListeningTransport.builder(
-                        TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(frontends.get(id)))
-                                .peerDialect(Dialect.ETCD)
-                                .build(),
-                        new RecordingCallback())
+    private JettyRaftTransport startMember(MemberId id, URI listen) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
+                .peerUrls(List.of(frontends.get(id)))
+                .peerDialect(Dialect.ETCD)
                 .listen(listen.getHost(), listen.getPort())
-                .build();
+                .build(new RecordingCallback());
         running.add(0, transport);
         frontends.forEach((peer, frontend) -> {
             if (!peer.equals(id)) {
@@ -120,7 +116,7 @@ class RelayEventsIT {
         startMember(Relays.A, targets.get(Relays.A));
         EventReader events = events("");
 
-        ListeningTransport b = startMember(Relays.B, targets.get(Relays.B));
+        JettyRaftTransport b = startMember(Relays.B, targets.get(Relays.B));
         events.await("lane-attached", "\"from\":\"b\",\"to\":\"a\",\"lane\":\"message\"", "\"time\":\"");
         String id = events.lastId();
         b.close();

@@ -13,8 +13,6 @@ import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
@@ -22,6 +20,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -55,8 +54,8 @@ class RelayRotationIT {
     @TempDir
     private Path folder;
 
-    private ListeningTransport a;
-    private ListeningTransport b;
+    private JettyRaftTransport a;
+    private JettyRaftTransport b;
     private long sent;
 
     private static URI secureUrl() {
@@ -172,11 +171,11 @@ class RelayRotationIT {
                 });
     }
 
-    private static PeerStatus peerOf(ListeningTransport member) {
+    private static PeerStatus peerOf(JettyRaftTransport member) {
         return member.status().peers().get(0);
     }
 
-    private static boolean isAttached(ListeningTransport member) {
+    private static boolean isAttached(JettyRaftTransport member) {
         Map<Lane, PeerStatus.LaneStatus> lanes = peerOf(member).lanes();
         return lanes.get(Lane.MSGAPP).attached() && lanes.get(Lane.MESSAGE).attached();
     }
@@ -188,15 +187,13 @@ class RelayRotationIT {
         return its.files().renewingWithin(renewal);
     }
 
-    private ListeningTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox)
             throws IOException {
-        TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
+        JettyRaftTransport transport =
+                JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .tls(tls("member-" + id, NEVER))
-                .dialTimeout(LIMIT)
-                .build();
-        ListeningTransport transport =
-                ListeningTransport.builder(config, inbox).listen("127.0.0.1", 0).build();
+                .unreachableTimeout(LIMIT).listen("127.0.0.1", 0).build(inbox);
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;

@@ -15,8 +15,6 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -27,6 +25,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -61,8 +60,8 @@ class RelayTlsIT {
 
     private final URI node = Relays.freeUrl();
     private Relay relay;
-    private ListeningTransport a;
-    private ListeningTransport b;
+    private JettyRaftTransport a;
+    private JettyRaftTransport b;
 
     private static URI secureUrl() {
         return URI.create("https://" + Relays.freeUrl().getAuthority());
@@ -98,18 +97,15 @@ class RelayTlsIT {
         relay.start();
     }
 
-    private ListeningTransport member(
+    private JettyRaftTransport member(
             MemberId id, URI frontend, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        ListeningTransport transport = ListeningTransport.builder(
-                        TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(frontend))
-                                .peerDialect(Dialect.ETCD)
-                                .tls(ca.mutual(folder, "member-" + id, "127.0.0.1"))
-                                .dialTimeout(Duration.ofSeconds(10))
-                                .build(),
-                        inbox)
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
+                .peerUrls(List.of(frontend))
+                .peerDialect(Dialect.ETCD)
+                .tls(ca.mutual(folder, "member-" + id, "127.0.0.1"))
+                .unreachableTimeout(Duration.ofSeconds(10))
                 .listen("127.0.0.1", 0)
-                .build();
+                .build(inbox);
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;

@@ -16,8 +16,6 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -26,6 +24,7 @@ import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -113,8 +112,8 @@ class UplinkEncodingIT {
     void shouldCompressBothLanesWhenBothRelaysHaveCompression() {
         PeerEncoding zstd = new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression()));
         RecordingCallback inboxOfA = new RecordingCallback();
-        ListeningTransport a = member(A, B, frontendOfB, inboxOfA);
-        ListeningTransport b = member(B, A, frontendOfA, new RecordingCallback());
+        JettyRaftTransport a = member(A, B, frontendOfB, inboxOfA);
+        JettyRaftTransport b = member(B, A, frontendOfA, new RecordingCallback());
         relay(A, uplinkOfA, a.urls().get(0), uplinkOfB, zstd);
         RelayOptions besideB = relay(B, uplinkOfB, uplinkOfA, b.urls().get(0), zstd);
         Entry.Builder entry = Entry.newBuilder().setData(ByteString.copyFromUtf8("pod ".repeat(25_000)));
@@ -146,13 +145,11 @@ class UplinkEncodingIT {
         return opened;
     }
 
-    private ListeningTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
+        JettyRaftTransport transport = keep(
+                JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
-                .dialTimeout(LIMIT)
-                .build();
-        ListeningTransport transport = keep(
-                ListeningTransport.builder(config, inbox).listen("127.0.0.1", 0).build());
+                .unreachableTimeout(LIMIT).listen("127.0.0.1", 0).build(inbox));
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;

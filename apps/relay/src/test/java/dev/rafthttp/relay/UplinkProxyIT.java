@@ -10,8 +10,6 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
@@ -19,6 +17,7 @@ import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.testkit.TunnelProxy;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,8 +50,8 @@ class UplinkProxyIT {
     @Test
     void shouldPassAllMessagesInOrderWhenUplinksGoInBatches() {
         proxy.blockStreams();
-        ListeningTransport a = member(Relays.A, Relays.B, frontendOfB, new RecordingCallback());
-        ListeningTransport b = member(Relays.B, Relays.A, frontendOfA, inboxOfB);
+        JettyRaftTransport a = member(Relays.A, Relays.B, frontendOfB, new RecordingCallback());
+        JettyRaftTransport b = member(Relays.B, Relays.A, frontendOfA, inboxOfB);
         RelayOptions besideA = relay(Relays.A, uplinkOfA, a.urls().get(0), uplinkOfB);
         relay(Relays.B, uplinkOfB, uplinkOfA, b.urls().get(0));
         await().atMost(LIMIT).until(() -> isAttached(a) && isAttached(b));
@@ -81,17 +80,15 @@ class UplinkProxyIT {
         assertThat(proxy.targets()).containsExactlyInAnyOrder(uplinkOfA.getAuthority(), uplinkOfB.getAuthority());
     }
 
-    private static boolean isAttached(ListeningTransport member) {
+    private static boolean isAttached(JettyRaftTransport member) {
         return member.status().peers().get(0).lanes().get(Lane.MESSAGE).attached();
     }
 
-    private ListeningTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        TransportConfig config = TransportConfig.builder(id, Relays.CLUSTER)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
+        JettyRaftTransport transport =
+                JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
-                .dialTimeout(LIMIT)
-                .build();
-        ListeningTransport transport =
-                ListeningTransport.builder(config, inbox).listen("127.0.0.1", 0).build();
+                .unreachableTimeout(LIMIT).listen("127.0.0.1", 0).build(inbox);
         running.add(0, transport);
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();

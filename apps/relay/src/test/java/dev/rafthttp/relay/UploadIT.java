@@ -19,8 +19,6 @@ import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.client.PeerManager;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -29,6 +27,7 @@ import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
+import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -310,8 +309,8 @@ class UploadIT {
     @Test
     void shouldShowNeitherTapNorMemberAnUploadWhenAFieldHasTheWrongWireType() {
         Relay receiver = start(besideA);
-        PeerManager evil = new PeerManager(
-                LIMITS.applyTo(TransportConfig.builder(B, Relays.CLUSTER)).build(), new RecordingCallback());
+        JettyRaftTransport evil =
+                LIMITS.applyTo(JettyRaftTransport.builder(B, Relays.CLUSTER)).build(new RecordingCallback());
         running.add(0, evil);
         evil.addPeer(A, List.of(uplinkOfA), Dialect.PUSH);
         evil.start();

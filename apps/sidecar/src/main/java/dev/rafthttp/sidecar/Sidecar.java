@@ -18,8 +18,6 @@ import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
@@ -41,10 +39,11 @@ import dev.rafthttp.sidecar.snapshots.SpoolFolder;
 import dev.rafthttp.sidecar.status.NodeMetrics;
 import dev.rafthttp.sidecar.status.NodeStatus;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.ReceiveBudget;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -76,7 +75,7 @@ public final class Sidecar implements Service {
     private final EventsApi events;
     private final ReceivedSnapshots snapshotStore;
     private final Peers peers;
-    private final ListeningTransport transport;
+    private final JettyRaftTransport transport;
     private final Outgoing outgoing;
     private final NodeLink link;
     private final History history;
@@ -122,8 +121,7 @@ public final class Sidecar implements Service {
                 options.limits().snapshotBytes()));
         snapshotStore = new ReceivedSnapshots(files, node);
         SnapshotEvents progress = new SnapshotEvents(told);
-        TransportConfig config = orReleased(() -> config(options));
-        transport = orReleased(() -> transport(config, node, files, progress));
+        transport = orReleased(() -> transport(node, files, progress));
         peers = orReleased(() -> new Peers(
                 transport,
                 options.member(),
@@ -188,7 +186,7 @@ public final class Sidecar implements Service {
                 new SnapshotRateApi(transport::snapshotRate, transport::setSnapshotRate),
                 metricsApi,
                 health,
-                Json.version(config));
+                Json.version(options.version()));
         api = new ApiServer(
                 options.listenNode(),
                 options.token(),
@@ -202,36 +200,32 @@ public final class Sidecar implements Service {
         api.schedule(task, delayMillis);
     }
 
-    private static TransportConfig config(SidecarOptions options) {
-        TransportConfig.Builder config = TransportConfig.builder(options.member(), options.cluster())
+    private JettyRaftTransport transport(NodeCallback node, FileSnapshotStore files, SnapshotEvents progress) {
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(options.member(), options.cluster())
                 .peerUrls(options.advertised())
                 .peerDialect(options.dialect())
                 .serverVersion(options.version())
                 .heartbeatCoalescing(options.heartbeatCoalescing())
                 .groups(true)
                 .unknownTypes(options.unknownTypes())
-                .closeTimeout(options.grace());
-        options.limits().applyTo(config);
-        boolean isPlain =
-                options.listenPeers().stream().allMatch(url -> url.getScheme().equals("http"));
-        options.tls().ifPresent(isPlain ? config::dialTls : config::tls);
-        options.forwardProxy().ifPresent(config::forwardProxy);
-        return config.build();
-    }
-
-    private ListeningTransport transport(
-            TransportConfig config, NodeCallback node, FileSnapshotStore files, SnapshotEvents progress) {
-        ListeningTransport.Builder builder = ListeningTransport.builder(config, node)
-                .listeners(
-                        List.of(metrics.of(options.member()), node.metrics(), raft.linksOf(options.member()), progress))
+                .closeTimeout(options.grace())
+                .listener(metrics.of(options.member()))
+                .listener(node.metrics())
+                .listener(raft.linksOf(options.member()))
+                .listener(progress)
                 .snapshotReceiver(snapshotStore)
                 .snapshotUploads(files)
-                .receiveBytes(options.limits().heap().receiveBytes());
+                .receiveBudget(new ReceiveBudget(options.limits().heap().receiveBytes()));
+        options.limits().applyTo(builder);
+        boolean isPlain =
+                options.listenPeers().stream().allMatch(url -> url.getScheme().equals("http"));
+        options.tls().ifPresent(isPlain ? builder::dialTls : builder::tls);
+        options.forwardProxy().ifPresent(builder::forwardProxy);
         for (URI url : options.listenPeers()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
-        return builder.build();
+        return builder.build(node);
     }
 
     /**

@@ -36,9 +36,6 @@ import org.jspecify.annotations.Nullable;
  * endpoint, with URLs, to {@link RaftNode#changeMembership}. The node of a removed member terminates; its ID is not used again.
  */
 public final class MicroRaftMember implements AutoCloseable {
-    /** As the transport's default. */
-    private static final int MAX_REMOTES = 16;
-
     private final JettyRaftTransport transport;
     private final RaftNode node;
     private final UploadFolder uploads;
@@ -217,7 +214,7 @@ public final class MicroRaftMember implements AutoCloseable {
                     .peerUrls(local.urls())
                     .snapshotReceiver(callback)
                     .snapshotUploads(new FileSnapshotStore(uploads.path()))
-                    .remotes((id, urls) -> peers.admits(id), MAX_REMOTES);
+                    .remotes((id, urls) -> peers.admits(id));
             listen.andThen(transportOptions).accept(options);
             JettyRaftTransport transport = options.build(callback);
             try {

@@ -42,8 +42,7 @@ final class Member implements RaftCallback, AutoCloseable {
                 .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
                         .listen("127.0.0.1", 0)
                         .streamTimeout(PATIENCE)
-                        .dialTimeout(PATIENCE)
-                        .redial(Duration.ofMillis(5), Duration.ofMillis(100), Duration.ofMillis(100)))
+                        .unreachableTimeout(PATIENCE))
                 .build(this);
         beforeStart.accept(transport);
         transport.start();

@@ -34,7 +34,6 @@ import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Path;
@@ -96,7 +95,7 @@ public class PeerManager implements RaftTransport {
     /**
      * Makes a manager with a runtime of its own, without a listener.
      *
-     * @throws UncheckedIOException if the files of peer TLS cannot be used
+     * @throws IllegalArgumentException if the files of peer TLS cannot be used
      */
     public PeerManager(TransportConfig config, RaftCallback callback) {
         this(config, callback, TransportListener.NONE);
@@ -105,7 +104,7 @@ public class PeerManager implements RaftTransport {
     /**
      * Makes a manager with a runtime of its own; nothing runs before {@link #start}.
      *
-     * @throws UncheckedIOException if the files of peer TLS cannot be used
+     * @throws IllegalArgumentException if the files of peer TLS cannot be used
      */
     public PeerManager(TransportConfig config, RaftCallback callback, TransportListener listener) {
         this(

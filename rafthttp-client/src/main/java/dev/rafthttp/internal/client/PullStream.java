@@ -176,7 +176,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " responds with version \""
                     + text + "\", which is not major.minor.patch");
         }
-        ServerVersion minimum = environment.config().minClusterVersion();
+        ServerVersion minimum = ServerVersion.MIN_CLUSTER;
         if (theirs.isBefore(minimum)) {
             throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " has version " + theirs
                     + ", below this member's minimum " + minimum);

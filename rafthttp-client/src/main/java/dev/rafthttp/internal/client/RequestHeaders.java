@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -26,7 +27,7 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
         this.environment = environment;
         TransportConfig config = environment.config();
         from = config.memberId().toString();
-        minVersion = config.minClusterVersion().toString();
+        minVersion = ServerVersion.MIN_CLUSTER.toString();
         cluster = config.clusterId().toString();
         urls = config.peerUrls().stream().map(URI::toString).collect(Collectors.joining(","));
         this.instance = instance.toString();

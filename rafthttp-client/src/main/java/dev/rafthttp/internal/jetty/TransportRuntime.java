@@ -12,7 +12,6 @@ import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -56,7 +55,7 @@ public final class TransportRuntime implements AutoCloseable {
      *
      * @param coupler told of every stream; {@link StreamCoupler#NONE} unless the transport is a relay's
      * @param received the limit of memory for everything that is being received
-     * @throws UncheckedIOException if the files of peer TLS cannot be used
+     * @throws IllegalArgumentException if the files of peer TLS cannot be used
      * @throws IllegalStateException if the version of Jetty is not supported
      */
     public TransportRuntime(
@@ -96,8 +95,7 @@ public final class TransportRuntime implements AutoCloseable {
             return new TlsReloader(files, scheduler, executor);
         } catch (TlsFilesException e) {
             scheduler.close();
-            throw new UncheckedIOException(
-                    "peer TLS of member " + config.memberId() + " cannot be used: " + e.getMessage(), e);
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.client;
 
 import static dev.rafthttp.internal.client.Transports.config;
 
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
@@ -38,7 +38,7 @@ abstract class DialFixture {
     }
 
     /** Starts the transport, whose peer is at these URLs. */
-    void start(TransportConfig.Builder config, URI... urls) {
+    void start(TestConfig config, URI... urls) {
         manager = Transports.started(config, reports, urls);
     }
 

@@ -20,7 +20,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -44,7 +44,7 @@ class ForeignServerTest extends DialFixture {
     }
 
     /** Redials soon, except after a permanent refusal. */
-    private static TransportConfig.Builder impatient(Dialect dialect) {
+    private static TestConfig impatient(Dialect dialect) {
         return pullConfig().peerDialect(dialect).redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER);
     }
 

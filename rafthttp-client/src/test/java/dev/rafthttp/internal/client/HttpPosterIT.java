@@ -15,7 +15,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.net.SocketException;
@@ -51,7 +51,7 @@ class HttpPosterIT {
     }
 
     /** Starts, and waits until both lanes have been refused and messages take the pipeline. */
-    private void start(TransportConfig.Builder config, URI... urls) {
+    private void start(TestConfig config, URI... urls) {
         manager = Transports.started(config, reports, urls);
         await().until(() -> peer.requests(ScriptedPeer.STREAM_MSGAPP).size() >= 2
                 && peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 2);

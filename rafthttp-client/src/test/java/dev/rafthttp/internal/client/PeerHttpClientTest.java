@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import java.time.Duration;
@@ -42,7 +43,7 @@ class PeerHttpClientTest {
     @Test
     void shouldKeepAConnectionUntilTheNextProbeWhenTheIntervalIsTheDefault() {
         TransportConfig config =
-                TransportConfig.builder(new MemberId(1), new ClusterId(1)).build();
+                TestConfig.of(new MemberId(1), new ClusterId(1)).build();
 
         try (TransportRuntime runtime = Transports.runtime(config)) {
             HttpClient http = new PeerHttpClient(runtime).jetty();

@@ -20,7 +20,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
@@ -68,7 +68,7 @@ class PeerManagerTest {
         peer.close();
     }
 
-    private void configure(TransportConfig.Builder config) {
+    private void configure(TestConfig config) {
         manager = new PeerManager(config.build(), reports, metrics);
     }
 

@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -31,7 +31,7 @@ class PullRefusalIT extends DialFixture {
     }
 
     /** Repeats a dial soon after a failure that may pass, and not after a permanent one. */
-    private static TransportConfig.Builder impatient() {
+    private static TestConfig impatient() {
         return pullConfig()
                 .pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1))
                 .redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER);

@@ -14,7 +14,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -54,7 +54,7 @@ class PullStreamEndIT {
         log.close();
     }
 
-    private void start(TransportConfig.Builder config) {
+    private void start(TestConfig config) {
         manager = Transports.started(config, raft, peer.url());
     }
 

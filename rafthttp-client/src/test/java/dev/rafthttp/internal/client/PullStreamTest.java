@@ -19,7 +19,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Seed;
@@ -66,7 +66,7 @@ class PullStreamTest {
         peer.close();
     }
 
-    private void start(TransportConfig.Builder config) {
+    private void start(TestConfig config) {
         manager = Transports.started(config, raft, peer.url());
     }
 
@@ -109,7 +109,7 @@ class PullStreamTest {
         MemberId reader = new MemberId(GoldenStream.READER);
         peer.writeStreams(reader.toString());
         manager = new PeerManager(
-                TransportConfig.builder(reader, new ClusterId(0xc1))
+                TestConfig.of(reader, new ClusterId(0xc1))
                         .peerDialect(Dialect.ETCD)
                         .dialTimeout(Duration.ofSeconds(10))
                         .pullStreams(Duration.ofSeconds(20), Duration.ofMillis(10))

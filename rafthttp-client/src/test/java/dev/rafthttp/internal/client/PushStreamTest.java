@@ -12,7 +12,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -45,7 +45,7 @@ class PushStreamTest {
         peer.close();
     }
 
-    private void start(TransportConfig.Builder config) {
+    private void start(TestConfig config) {
         manager = Transports.started(config, reports, peer.url());
     }
 

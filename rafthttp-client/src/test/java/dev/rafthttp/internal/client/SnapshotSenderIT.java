@@ -20,12 +20,13 @@ import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
@@ -77,7 +78,7 @@ class SnapshotSenderIT {
         peer.close();
     }
 
-    private void start(TransportConfig.Builder config) {
+    private void start(TestConfig config) {
         manager = Transports.started(config, reports, peer.url());
     }
 
@@ -284,7 +285,7 @@ class SnapshotSenderIT {
     /** etcd ends a body that pauses for 5 s. */
     @Test
     void shouldSendSmallPiecesAndNoOfferToEtcdWhenTheRateIsTheLowest() throws Exception {
-        int rate = TransportConfig.MIN_SNAPSHOT_RATE;
+        int rate = RaftTransport.MIN_SNAPSHOT_RATE;
         respond(NO_CONTENT);
         start(pullConfig().snapshotRate(rate));
         long start = System.nanoTime();

@@ -10,6 +10,7 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -36,8 +37,8 @@ final class Transports {
     private Transports() {}
 
     /** Dials again soon, is patient with a loaded machine, and does not probe while a test runs. */
-    static TransportConfig.Builder config() {
-        return TransportConfig.builder(LOCAL, CLUSTER)
+    static TestConfig config() {
+        return TestConfig.of(LOCAL, CLUSTER)
                 .peerUrls(List.of(URI.create("http://10.0.0.1:2380"), URI.create("http://10.0.0.2:2380")))
                 .linkHeartbeatInterval(Duration.ofMillis(50))
                 .streamTimeout(Duration.ofSeconds(20))
@@ -48,11 +49,11 @@ final class Transports {
     }
 
     /** The same in etcd's dialect. */
-    static TransportConfig.Builder pullConfig() {
+    static TestConfig pullConfig() {
         return config().peerDialect(Dialect.ETCD).pullStreams(Duration.ofSeconds(20), Duration.ofMillis(10));
     }
 
-    static PeerManager started(TransportConfig.Builder config, RaftCallback reports, URI... urls) {
+    static PeerManager started(TestConfig config, RaftCallback reports, URI... urls) {
         PeerManager manager = new PeerManager(config.build(), reports);
         manager.addPeer(REMOTE, List.of(urls));
         manager.start();

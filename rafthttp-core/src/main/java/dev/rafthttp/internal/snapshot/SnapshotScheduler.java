@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.util.Clock;
@@ -52,12 +53,18 @@ public final class SnapshotScheduler {
         return bytesPerSecond;
     }
 
+    /** Returns a valid rate limit, and throws {@link IllegalArgumentException} for any other. */
+    public static long checkRate(long rate) {
+        if (rate != 0 && rate < RaftTransport.MIN_SNAPSHOT_RATE) {
+            throw new IllegalArgumentException("snapshot rate is " + rate + " bytes per second: expected at least "
+                    + RaftTransport.MIN_SNAPSHOT_RATE + ", or 0 for no limit");
+        }
+        return rate;
+    }
+
     /** As {@code RaftTransport.setSnapshotRate}. */
     public synchronized void setRate(long rate) {
-        TransportConfig.errorInSnapshotRate(rate).ifPresent(error -> {
-            throw new IllegalArgumentException(error);
-        });
-        bytesPerSecond = rate;
+        bytesPerSecond = checkRate(rate);
         usedUntilNanos = clock.nanoTime();
     }
 

@@ -6,6 +6,7 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.CountedDeflate;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.spi.Compression;
 import java.time.Duration;
@@ -19,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ExtensionsTest {
     private static final Compression DEFLATE = new CountedDeflate();
 
-    private final TransportConfig.Builder writer = TransportConfig.builder(new MemberId(1), new ClusterId(1));
-    private final TransportConfig.Builder reader = TransportConfig.builder(new MemberId(2), new ClusterId(1));
+    private final TestConfig writer = TestConfig.of(new MemberId(1), new ClusterId(1));
+    private final TestConfig reader = TestConfig.of(new MemberId(2), new ClusterId(1));
 
     @ParameterizedTest
     @CsvSource({

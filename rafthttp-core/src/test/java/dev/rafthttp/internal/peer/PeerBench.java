@@ -10,13 +10,13 @@ import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import java.net.URI;
@@ -48,11 +48,11 @@ final class PeerBench {
         this(builder -> builder, false);
     }
 
-    PeerBench(UnaryOperator<TransportConfig.Builder> changes, boolean remote) {
+    PeerBench(UnaryOperator<TestConfig> changes, boolean remote) {
         this(changes, Dialect.PUSH, remote);
     }
 
-    PeerBench(UnaryOperator<TransportConfig.Builder> changes, Dialect dialect, boolean remote) {
+    PeerBench(UnaryOperator<TestConfig> changes, Dialect dialect, boolean remote) {
         peer = new Peer(fixture.environment(changes), ID, List.of(URL), dialect, remote, poster);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -130,11 +131,11 @@ class QuietStreamTest {
         assertThat(bench.raft.unreachable()).containsExactly(PeerBench.ID);
     }
 
-    private static TransportConfig.Builder usual(TransportConfig.Builder builder) {
+    private static TestConfig usual(TestConfig builder) {
         return builder.streamTimeout(Duration.ofSeconds(5));
     }
 
-    private void configure(UnaryOperator<TransportConfig.Builder> changes) {
+    private void configure(UnaryOperator<TestConfig> changes) {
         config = PeerFixture.config(changes);
         bench = new PeerBench(changes, false);
     }

@@ -13,13 +13,13 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.stats.Listeners;
@@ -230,7 +230,7 @@ class StreamWriterStressIT {
 
         CountingStats(Scheduler scheduler) {
             super(
-                    TransportConfig.builder(new MemberId(1), new ClusterId(1)).build(),
+                    TestConfig.of(new MemberId(1), new ClusterId(1)).build(),
                     new MemberId(2),
                     List::of,
                     Dialect.PUSH,

@@ -8,6 +8,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -39,12 +40,12 @@ public final class WriterBench {
         this(builder -> builder);
     }
 
-    public WriterBench(UnaryOperator<TransportConfig.Builder> changes) {
+    public WriterBench(UnaryOperator<TestConfig> changes) {
         this(changes, true);
     }
 
     /** @param dialled whether we dial the lane's streams */
-    public WriterBench(UnaryOperator<TransportConfig.Builder> changes, boolean dialled) {
+    public WriterBench(UnaryOperator<TestConfig> changes, boolean dialled) {
         this(
                 changes,
                 dialled,
@@ -53,7 +54,7 @@ public final class WriterBench {
 
     /** @param statsOf make the stats */
     public WriterBench(
-            UnaryOperator<TransportConfig.Builder> changes,
+            UnaryOperator<TestConfig> changes,
             boolean dialled,
             Function<PeerFixture, RecordingStats> statsOf) {
         stats = statsOf.apply(fixture);

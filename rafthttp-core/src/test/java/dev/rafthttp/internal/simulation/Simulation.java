@@ -11,7 +11,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.fixture.CountedDeflate;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
@@ -200,7 +200,7 @@ final class Simulation {
     }
 
     private Member newProcess(MemberId id, Optional<Disk> disk) {
-        TransportConfig.Builder config = TransportConfig.builder(id, new ClusterId(1))
+        TestConfig config = TestConfig.of(id, new ClusterId(1))
                 .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
                 .pipeline(1 + world.random.nextInt(4), 8)
                 .checksums(world.anyOf(List.of(Checksums.values())))

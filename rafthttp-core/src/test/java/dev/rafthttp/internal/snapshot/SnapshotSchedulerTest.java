@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +20,7 @@ class SnapshotSchedulerTest {
 
     private static SnapshotScheduler scheduler(int concurrent) {
         return new SnapshotScheduler(
-                TransportConfig.builder(new MemberId(1), new ClusterId(1))
+                TestConfig.of(new MemberId(1), new ClusterId(1))
                         .concurrentSnapshots(concurrent)
                         .build(),
                 new VirtualScheduler());

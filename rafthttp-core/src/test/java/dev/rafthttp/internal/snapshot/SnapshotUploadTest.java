@@ -8,13 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The sender and the receiver of uploads together, in virtual time. */
 class SnapshotUploadTest {
     private static final int QUOTA = 16 << 20;
-    private static final int SLOW = TransportConfig.MIN_SNAPSHOT_RATE;
+    private static final int SLOW = RaftTransport.MIN_SNAPSHOT_RATE;
 
     @AutoClose
     private final UploadFixture receiver = new UploadFixture(QUOTA);
@@ -212,7 +212,7 @@ class SnapshotUploadTest {
         pacing.setRate(SLOW);
 
         // Pieces that were sized while there was no limit.
-        for (int i = 0; i < TransportConfig.MAX_CONCURRENT_SNAPSHOTS; i++) {
+        for (int i = 0; i < 16; i++) {
             assertThat(Duration.ofNanos(pacing.reserve(UploadRequest.MAX_PART_BYTES)))
                     .isLessThan(ofSeconds(4));
         }

@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -134,21 +131,6 @@ class PeerTlsTest {
                                 TlsFile.TRUSTED_CA,
                                 tls.trustedCaFile().orElseThrow(),
                                 "is cut: its last block has no end"));
-    }
-
-    @Test
-    void shouldTellOfFilesInTheConfigurationsOwnMessageWhenItIsChecked() throws Exception {
-        Path absent = folder.resolve("absent.pem");
-
-        assertThatThrownBy(() -> TransportConfig.builder(new MemberId(1), new ClusterId(2))
-                        .tls(PeerTls.of(absent, write("key.pem", "")))
-                        .queue(0, 1)
-                        .build())
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(
-                        "certificate file " + absent + " is not there; expected a PEM file with this member's")
-                .hasMessageContaining("key file " + folder.resolve("key.pem") + " is not PEM: ")
-                .hasMessageContaining("queue messages is 0");
     }
 
     @Test

@@ -97,7 +97,7 @@ final class ClusterGuard {
         }
         checkTrusted(request);
         Optional<ClusterCheck.Failure> failure = new ClusterCheck(
-                        config.clusterId(), config.minClusterVersion(), environment.announcedVersion())
+                        config.clusterId(), ServerVersion.MIN_CLUSTER, environment.announcedVersion())
                 .failureOf(request::getHeader);
         if (failure.isPresent()) {
             throw new RefusedException(failure.get().refusal(), failure.get().why());

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
@@ -53,7 +54,7 @@ final class MemberEndpoints {
         response.setContentType("application/json");
         // WIRE: "storage" is the version of etcd's database file. etcd itself returns "unknown" before it has one.
         return "{\"etcdserver\":\"" + environment.announcedVersion() + "\",\"etcdcluster\":\""
-                + config.minClusterVersion() + "\",\"storage\":\"unknown\"}";
+                + ServerVersion.MIN_CLUSTER + "\",\"storage\":\"unknown\"}";
     }
 
     /**

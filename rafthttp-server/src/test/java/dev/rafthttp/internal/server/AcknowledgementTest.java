@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
@@ -23,7 +23,7 @@ class AcknowledgementTest {
     private ReceivingMember member;
 
     private void start(Duration flowing, Duration idle) {
-        UnaryOperator<TransportConfig.Builder> configured = builder -> builder.acknowledgements(flowing, idle)
+        UnaryOperator<TestConfig> configured = builder -> builder.acknowledgements(flowing, idle)
                 .streamTimeout(NEVER.multipliedBy(2))
                 .unreachableTimeout(NEVER.multipliedBy(2));
         member = new ReceivingMember(configured);

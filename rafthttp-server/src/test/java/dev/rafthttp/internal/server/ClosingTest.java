@@ -9,12 +9,12 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -109,11 +109,9 @@ class ClosingTest {
         released.countDown();
     }
 
-    private static TransportConfig config(Duration closeTimeout) {
-        return TransportConfig.builder(LOCAL, new ClusterId(0xcafe))
-                .closeTimeout(closeTimeout)
-                .probeInterval(Duration.ofMinutes(10))
-                .build();
+    private static JettyRaftTransport.Builder builder(Duration closeTimeout) {
+        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe))
+                .closeTimeout(closeTimeout);
     }
 
     private static Message.Builder message(MessageType type) {
@@ -133,9 +131,9 @@ class ClosingTest {
 
     @Test
     void shouldCloseWithinItsTimeAndReportEverySnapshotOnceWhenEveryThreadIsHeld() throws Exception {
-        ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
+        JettyRaftTransport transport = builder(Duration.ofSeconds(1))
                 .listen("127.0.0.1", 0)
-                .build();
+                .build(new StubbornRaft());
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         transport.start();
         URI url = transport.urls().get(0);
@@ -231,9 +229,9 @@ class ClosingTest {
     @Test
     void shouldWriteTheResponsesOfPostsBeforeItClosesTheirConnections() throws Exception {
         FullRaft raft = new FullRaft();
-        ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(30)), raft)
+        JettyRaftTransport transport = builder(Duration.ofSeconds(30))
                 .listen("127.0.0.1", 0)
-                .build();
+                .build(raft);
         transport.start();
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         URI url = transport.urls().get(0);
@@ -267,9 +265,9 @@ class ClosingTest {
     /** In a server of the user's, which outlives the transport. */
     @Test
     void shouldRespondWith503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
-        ListeningTransport transport = ListeningTransport.builder(config(Duration.ofSeconds(1)), new StubbornRaft())
+        JettyRaftTransport transport = builder(Duration.ofSeconds(1))
                 .snapshotReceiver(SnapshotReceiver.NONE)
-                .build();
+                .build(new StubbornRaft());
         Server server = new Server();
         ServerConnector connector = new ServerConnector(server);
         connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());

@@ -8,7 +8,6 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
@@ -17,6 +16,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -51,19 +51,19 @@ import org.junit.jupiter.api.io.TempDir;
 class MountedIT {
     private static final MemberId PEER = ReceivingMember.PEER;
 
-    private final LogLines log = LogLines.of(ListeningTransport.class);
+    private final LogLines log = LogLines.of(JettyRaftTransport.class);
     private final RecordingCallback raft = new RecordingCallback();
-    private final TransportConfig.Builder config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe));
+    private final JettyRaftTransport.Builder config = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe));
     private final Server jetty = new Server();
     private final HTTP2Client client = new HTTP2Client();
-    private ListeningTransport transport;
+    private JettyRaftTransport transport;
     private URI url;
 
     @TempDir
     private Path folder;
 
     private void mount(Dialect dialect, String peerUrl, ConnectionFactory... protocols) throws Exception {
-        transport = ListeningTransport.builder(config.build(), raft).build();
+        transport = config.build(raft);
         ServerConnector connector = new ServerConnector(jetty, protocols);
         connector.setHost("127.0.0.1");
         connector.setIdleTimeout(Duration.ofMinutes(5).toMillis());

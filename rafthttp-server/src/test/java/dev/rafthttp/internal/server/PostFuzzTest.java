@@ -8,8 +8,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
@@ -214,7 +214,7 @@ public class PostFuzzTest {
 
     private static PeerEnvironment environment() {
         return new PeerEnvironment(
-                TransportConfig.builder(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
+                TestConfig.of(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
                         .maxPostBytes(LIMIT)
                         .build(),
                 Doing.as(RaftCallback.class, (method, given) -> switch (method) {

@@ -11,9 +11,9 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
@@ -46,12 +46,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PullStreamTest {
     private ReceivingMember member = member(builder -> builder.serverVersion(new ServerVersion(3, 4, 23)));
 
-    private static ReceivingMember member(UnaryOperator<TransportConfig.Builder> configured) {
+    private static ReceivingMember member(UnaryOperator<TestConfig> configured) {
         return new ReceivingMember(
                 ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, StreamCoupler.NONE, configured);
     }
 
-    private void restart(UnaryOperator<TransportConfig.Builder> configured) {
+    private void restart(UnaryOperator<TestConfig> configured) {
         member.close();
         member = member(configured);
     }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RaftHttpServerTest {
-    private static final TransportConfig CONFIG = TransportConfig.builder(new MemberId(1), new ClusterId(0xcafe))
+    private static final TransportConfig CONFIG = TestConfig.of(new MemberId(1), new ClusterId(0xcafe))
             .closeTimeout(Duration.ofSeconds(2))
             .build();
 

@@ -10,6 +10,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -108,7 +109,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         this(builder -> builder);
     }
 
-    ReceivingMember(UnaryOperator<TransportConfig.Builder> configured) {
+    ReceivingMember(UnaryOperator<TestConfig> configured) {
         this(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, configured);
     }
 
@@ -118,11 +119,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
             MemberId peer,
             Dialect dialect,
             StreamCoupler coupler,
-            UnaryOperator<TransportConfig.Builder> configured) {
+            UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
         // No stream may end because a test got no processor for a second.
         TransportConfig config = configured
-                .apply(TransportConfig.builder(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
+                .apply(TestConfig.of(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
                 .build();
         runtime = new TransportRuntime(config, this, List.of(new Metrics()), coupler, received);
         environment = runtime.environment();

@@ -7,12 +7,12 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.URI;
@@ -22,14 +22,11 @@ import org.junit.jupiter.api.Test;
 
 /** Without TLS, another client takes a lane of a member while that restarts. */
 class RestartedMemberTest {
-    private static ListeningTransport started(MemberId id, RecordingCallback raft, int port) {
-        TransportConfig config = TransportConfig.builder(id, new ClusterId(0xcafe))
-                .probeInterval(Duration.ofSeconds(1))
+    private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
                 .streamTimeout(Duration.ofMinutes(5))
-                .build();
-        ListeningTransport transport = ListeningTransport.builder(config, raft)
                 .listen("127.0.0.1", port)
-                .build();
+                .build(raft);
         transport.start();
         return transport;
     }
@@ -40,7 +37,7 @@ class RestartedMemberTest {
         RecordingCallback raft = new RecordingCallback();
         Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INSTANCE, "another client");
         byte[] alive = new Frames(StreamType.MESSAGE).linkHeartbeats(1);
-        try (ListeningTransport one = started(ReceivingMember.ID, raft, 0);
+        try (JettyRaftTransport one = started(ReceivingMember.ID, raft, 0);
                 ScriptedPeer other = new ScriptedPeer(one.urls().get(0))) {
             one.addPeer(ReceivingMember.PEER, List.of(url));
             other.send(stream.bytes());
@@ -48,7 +45,7 @@ class RestartedMemberTest {
             other.sendChunk(alive);
             assertThat(other.readAck()).isZero();
 
-            try (ListeningTransport two = started(ReceivingMember.PEER, new RecordingCallback(), url.getPort())) {
+            try (JettyRaftTransport two = started(ReceivingMember.PEER, new RecordingCallback(), url.getPort())) {
                 two.addPeer(ReceivingMember.ID, one.urls());
 
                 await().until(() -> isRefused(other, alive));

@@ -9,10 +9,10 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,12 +32,9 @@ class SnapshotPassThroughTest {
 
     private final ReceivingMember frontend = new ReceivingMember();
     private final ReceivingMember target = new ReceivingMember();
-    private final ListeningTransport proxy = ListeningTransport.builder(
-                    TransportConfig.builder(ReceivingMember.PEER, new ClusterId(0xcafe))
-                            .dialTimeout(Duration.ofSeconds(30))
-                            .build(),
-                    new RecordingCallback())
-            .build();
+    private final JettyRaftTransport proxy = JettyRaftTransport.builder(ReceivingMember.PEER, new ClusterId(0xcafe))
+                            .unreachableTimeout(Duration.ofSeconds(30))
+            .build(new RecordingCallback());
 
     @TempDir
     private Path folder;

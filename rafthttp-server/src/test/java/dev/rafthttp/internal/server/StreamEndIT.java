@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Push streams that are ended by this side, and what their senders see of it. */
 class StreamEndIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
-    private static final UnaryOperator<TransportConfig.Builder> QUICK = builder -> builder.streamTimeout(TIMEOUT)
+    private static final UnaryOperator<TestConfig> QUICK = builder -> builder.streamTimeout(TIMEOUT)
             .linkHeartbeatInterval(Duration.ofMillis(50))
             .acknowledgements(Duration.ofMillis(20), Duration.ofMillis(50));
 
@@ -31,7 +31,7 @@ class StreamEndIT {
 
     private ReceivingMember member = new ReceivingMember();
 
-    private void restart(UnaryOperator<TransportConfig.Builder> configured) {
+    private void restart(UnaryOperator<TestConfig> configured) {
         member.close();
         member = new ReceivingMember(configured);
     }

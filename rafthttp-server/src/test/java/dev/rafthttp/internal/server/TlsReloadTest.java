@@ -9,6 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.ManualRepeats;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -58,7 +59,7 @@ class TlsReloadTest {
         peer = ca.mutual(folder, "peer", "127.0.0.1");
         untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
         TransportConfig config = repeats.build(
-                TransportConfig.builder(new MemberId(1), new ClusterId(0xcafe)).tls(files));
+                TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
         runtime = new TransportRuntime(
                 config, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
         server = new RaftHttpServer(runtime, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));

@@ -9,7 +9,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -17,6 +16,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -50,7 +50,7 @@ class TrustChangesIT {
     private final TestCa ca = new TestCa("ca");
     private final RecordingCallback raft = new RecordingCallback();
     private final CountDownLatch snapshotBegun = new CountDownLatch(1);
-    private ListeningTransport transport;
+    private JettyRaftTransport transport;
     private PeerTls old;
 
     @TempDir
@@ -65,18 +65,16 @@ class TrustChangesIT {
 
     private void start(Dialect dialect) throws IOException {
         old = ca.mutual(folder, "old", "localhost");
-        TransportConfig config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+        transport = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
                 .tls(ca.mutual(folder, "one", "127.0.0.1"))
                 .streamTimeout(Duration.ofMinutes(1))
-                .build();
-        transport = ListeningTransport.builder(config, raft)
                 .listen("127.0.0.1", 0)
                 .snapshotReceiver((message, data) -> {
                     snapshotBegun.countDown();
                     data.transferTo(OutputStream.nullOutputStream());
                     return raft.process(new Envelope(PEER, Envelope.NO_GROUP, message));
                 })
-                .build();
+                .build(raft);
         transport.start();
         transport.addPeer(PEER, List.of(URI.create("https://localhost:1")), dialect);
     }

@@ -7,7 +7,6 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -16,6 +15,7 @@ import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -34,11 +34,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** How the bodies of parts are read. */
 class UploadServletTest {
-    private final MemoryBudget budget = new MemoryBudget(256 << 20);
+    private final MemoryBudget budget;
     private final Compression deflate = new CountedDeflate();
 
     @AutoClose
-    private final ListeningTransport member;
+    private final JettyRaftTransport member;
 
     @AutoClose
     private final ScriptedPeer peer;
@@ -46,16 +46,14 @@ class UploadServletTest {
     private final String location;
 
     UploadServletTest(@TempDir Path folder) throws IOException {
-        TransportConfig config = TransportConfig.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+        member = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
                 .compression(deflate)
                 .streamTimeout(Duration.ofMinutes(1))
                 .snapshotTimeout(Duration.ofMinutes(5))
-                .build();
-        member = ListeningTransport.builder(config, new RecordingCallback())
                 .listen("127.0.0.1", 0)
-                .received(budget)
                 .snapshots(new FileSnapshotStore(folder))
-                .build();
+                .build(new RecordingCallback());
+        budget = TransportInternals.of(member).runtime().environment().received();
         member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
         member.start();
         peer = new ScriptedPeer(member.urls().get(0));

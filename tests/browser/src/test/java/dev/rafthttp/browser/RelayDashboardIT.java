@@ -11,14 +11,13 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -39,7 +38,7 @@ class RelayDashboardIT {
     private static final MemberId D = MemberId.parse("d");
 
     private final Map<MemberId, URI> frontends = new TreeMap<>();
-    private final Map<MemberId, ListeningTransport> members = new TreeMap<>();
+    private final Map<MemberId, JettyRaftTransport> members = new TreeMap<>();
     private RelayOptions options;
     private Relay relay;
     private Chromium browser;
@@ -68,15 +67,12 @@ class RelayDashboardIT {
         relay.start();
     }
 
-    private ListeningTransport member(MemberId id) {
-        ListeningTransport transport = ListeningTransport.builder(
-                        TransportConfig.builder(id, Relays.CLUSTER)
-                                .peerUrls(List.of(frontends.get(id)))
-                                .peerDialect(Dialect.ETCD)
-                                .build(),
-                        new RecordingCallback())
+    private JettyRaftTransport member(MemberId id) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
+                .peerUrls(List.of(frontends.get(id)))
+                .peerDialect(Dialect.ETCD)
                 .listen("127.0.0.1", 0)
-                .build();
+                .build(new RecordingCallback());
         frontends.forEach((other, frontend) -> {
             if (!other.equals(id)) {
                 transport.addPeer(other, List.of(frontend));
@@ -97,7 +93,7 @@ class RelayDashboardIT {
         } finally {
             browser.close();
             relay.close();
-            members.values().forEach(ListeningTransport::close);
+            members.values().forEach(JettyRaftTransport::close);
         }
     }
 

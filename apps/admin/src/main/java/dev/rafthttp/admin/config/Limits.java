@@ -2,7 +2,7 @@ package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
 import java.util.Map;
 
@@ -17,7 +17,6 @@ import java.util.Map;
  * @param peers how many peers or members the API accepts
  * @param snapshotBytes how many bytes the snapshot data from peers may take in its directory
  * @param snapshotRate the first limit for snapshots that are sent, in bytes per second; 0 for none
- * @param concurrentSnapshots how many snapshots are sent at a time
  * @param timeouts those that differ from the transport's defaults
  * @param encoding checksums and compression
  */
@@ -30,7 +29,6 @@ public record Limits(
         int peers,
         long snapshotBytes,
         long snapshotRate,
-        int concurrentSnapshots,
         Map<PeerTimeout, Duration> timeouts,
         PeerEncoding encoding) {
     /** The defaults in this JVM. */
@@ -43,7 +41,6 @@ public record Limits(
             256,
             Long.MAX_VALUE,
             0,
-            4,
             Map.of(),
             PeerEncoding.DEFAULT);
 
@@ -58,7 +55,6 @@ public record Limits(
                 peers,
                 snapshotBytes,
                 snapshotRate,
-                concurrentSnapshots,
                 timeouts,
                 encoding);
     }
@@ -74,7 +70,6 @@ public record Limits(
                 peers,
                 snapshotBytes,
                 snapshotRate,
-                concurrentSnapshots,
                 timeouts,
                 encoding);
     }
@@ -90,15 +85,13 @@ public record Limits(
                 peers,
                 bytes,
                 snapshotRate,
-                concurrentSnapshots,
                 timeouts,
                 encoding);
     }
 
     /** A copy with one timeout for dials, silent push streams and unreachable peers. */
     public Limits withPeerTimeout(Duration timeout) {
-        return withTimeouts(
-                Map.of(PeerTimeout.DIAL, timeout, PeerTimeout.STREAM, timeout, PeerTimeout.UNREACHABLE, timeout));
+        return withTimeouts(Map.of(PeerTimeout.UNREACHABLE, timeout));
     }
 
     /** A copy with these timeouts, and the defaults of all others. */
@@ -112,7 +105,6 @@ public record Limits(
                 peers,
                 snapshotBytes,
                 snapshotRate,
-                concurrentSnapshots,
                 Map.copyOf(given),
                 encoding);
     }
@@ -128,20 +120,20 @@ public record Limits(
                 peers,
                 snapshotBytes,
                 snapshotRate,
-                concurrentSnapshots,
                 timeouts,
                 given);
     }
 
     /** Sets those of the limits that a transport enforces. */
-    public TransportConfig.Builder applyTo(TransportConfig.Builder config) {
-        PeerTimeout.apply(timeouts, config);
+    public JettyRaftTransport.Builder applyTo(JettyRaftTransport.Builder config) {
+        timeouts.forEach((timeout, value) -> timeout.apply(value, config));
         encoding.compression().ifPresent(config::compression);
-        return config.limits(heap)
+        return config.maxMessageBytes(heap.messageBytes())
+                .maxPostBytes(heap.postBytes())
+                .maxQueueBytes(heap.queueBytes())
                 .checksums(encoding.checksums())
                 .access(access)
                 .slowDelay(slowDelay)
-                .snapshotRate(snapshotRate)
-                .concurrentSnapshots(concurrentSnapshots);
+                .snapshotRate(snapshotRate);
     }
 }

@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.json.Documents;
-import dev.rafthttp.internal.config.TransportConfig;
 import java.util.List;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
@@ -39,18 +38,9 @@ public final class Json {
         return new Ok(true);
     }
 
-    /**
-     * The document of {@code GET /version}: the versions of etcd that peers are told, and this project's own version.
-     *
-     * @param transport has the versions of etcd
-     */
-    public static Object version(TransportConfig transport) {
-        return version(transport.serverVersion(), transport.minClusterVersion());
-    }
-
-    /** The same for the versions that are announced and accepted. */
-    public static Object version(ServerVersion announced, ServerVersion lowest) {
-        return new Versions(announced.toString(), lowest.toString(), Version.text());
+    /** The document of {@code GET /version}: the announced and the lowest accepted etcd version, and this project's. */
+    public static Object version(ServerVersion announced) {
+        return new Versions(announced.toString(), ServerVersion.MIN_CLUSTER.toString(), Version.text());
     }
 
     /** Responds with a document. */

@@ -3,7 +3,7 @@ package dev.rafthttp.admin.http;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.RaftTransport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.http.HttpMethod;
@@ -21,7 +21,7 @@ public final class SnapshotRateApi {
     /** Every JSON parser keeps numbers up to this exactly. */
     private static final long MAX_RATE = 1_000_000_000_000_000L;
 
-    private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + TransportConfig.MIN_SNAPSHOT_RATE
+    private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + RaftTransport.MIN_SNAPSHOT_RATE
             + " to " + MAX_RATE + ", or 0 for no limit";
 
     private final LongSupplier rate;
@@ -53,9 +53,7 @@ public final class SnapshotRateApi {
 
     private static long parse(JsonObject body) {
         long rate = body.size() == 1 ? wholeNumber(body.get("bytesPerSecond")) : -1;
-        if (rate < 0
-                || rate > MAX_RATE
-                || TransportConfig.errorInSnapshotRate(rate).isPresent()) {
+        if (rate != 0 && (rate < RaftTransport.MIN_SNAPSHOT_RATE || rate > MAX_RATE)) {
             throw new IllegalArgumentException("expected " + FORM + ", not " + body);
         }
         return rate;

@@ -2,9 +2,9 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.internal.config.TransportConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +35,6 @@ public class LimitOptions {
     static final String MAX_PEERS = "--max-peers";
 
     static final String SNAPSHOT_RATE = "--snapshot-rate";
-    static final String MAX_CONCURRENT_SNAPSHOTS = "--max-concurrent-snapshots";
 
     private static final int MOST_CONNECTIONS = 1 << 20;
     private static final int MOST_BODY_RATE = 1 << 30;
@@ -141,12 +140,6 @@ public class LimitOptions {
                     + " changes it (default 0, no limit)")
     public @Nullable String snapshotRate;
 
-    @Option(
-            names = MAX_CONCURRENT_SNAPSHOTS,
-            paramLabel = "NUMBER",
-            description = "the most snapshots that are sent at a time; further ones wait (default 4)")
-    public @Nullable String concurrentSnapshots;
-
     /** Reads the limits; wrong ones are added to the errors. */
     public Limits check(ValidationErrors errors) {
         return withAccess(check(Runtime.getRuntime().maxMemory(), errors), errors);
@@ -218,27 +211,20 @@ public class LimitOptions {
                 Values.number(MAX_PEERS, peers, 1, MOST_CONNECTIONS, usual.peers(), errors),
                 usual.snapshotBytes(),
                 snapshotRate(errors),
-                Values.number(
-                        MAX_CONCURRENT_SNAPSHOTS,
-                        concurrentSnapshots,
-                        1,
-                        TransportConfig.MAX_CONCURRENT_SNAPSHOTS,
-                        usual.concurrentSnapshots(),
-                        errors),
                 usual.timeouts(),
                 usual.encoding());
     }
 
     private long snapshotRate(ValidationErrors errors) {
         long rate = snapshotRate == null ? 0 : bytes(snapshotRate);
-        if (TransportConfig.errorInSnapshotRate(rate).isEmpty()) {
+        if (rate == 0 || rate >= RaftTransport.MIN_SNAPSHOT_RATE) {
             return rate;
         }
         errors.add(
                 SNAPSHOT_RATE,
                 String.valueOf(snapshotRate),
                 "bytes per second, or a number with a unit, KiB, MiB or GiB, at least "
-                        + TransportConfig.MIN_SNAPSHOT_RATE + " bytes, or 0 for no limit");
+                        + RaftTransport.MIN_SNAPSHOT_RATE + " bytes, or 0 for no limit");
         return 0;
     }
 

@@ -7,12 +7,11 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -23,15 +22,13 @@ import java.util.concurrent.CompletionStage;
 
 /** A peer of the node: a real transport, whose Raft is a script. Any thread. */
 final class SimulatedPeer implements RaftCallback, AutoCloseable {
-    /** Short, so that a sidecar that was started again has its peers back before its node steps down as leader. */
-    private static final Duration REDIAL = Duration.ofMillis(50);
 
     private static final Duration AFTER_REFUSAL = Duration.ofSeconds(1);
 
     private final MemberId id;
     private final MemberId node;
     private final Script script;
-    private final ListeningTransport transport;
+    private final JettyRaftTransport transport;
     private volatile boolean isNodeRemoved;
 
     /** What the peer does with the node's messages. */
@@ -45,20 +42,17 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
         this.id = peer.id();
         this.node = options.member();
         this.script = script;
-        TransportConfig config = TransportConfig.builder(id, options.cluster())
+        JettyRaftTransport.Builder builder =
+                JettyRaftTransport.builder(id, options.cluster())
                 .peerUrls(peer.urls())
                 .peerDialect(options.dialect())
                 .serverVersion(options.version())
-                .redial(REDIAL, REDIAL.multipliedBy(2), AFTER_REFUSAL)
-                .closeTimeout(AFTER_REFUSAL)
-                .build();
-        ListeningTransport.Builder builder =
-                ListeningTransport.builder(config, this).snapshotReceiver(this::receive);
+                .closeTimeout(AFTER_REFUSAL).snapshotReceiver(this::receive);
         for (URI url : peer.urls()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
-        transport = builder.build();
+        transport = builder.build(this);
         transport.addPeer(node, options.advertised());
     }
 

@@ -109,7 +109,6 @@ class LimitOptionsTest {
                         256,
                         Long.MAX_VALUE,
                         0,
-                        4,
                         Map.of(),
                         Limits.OF_JVM.encoding()));
         assertThat(errors.isEmpty()).isTrue();
@@ -118,11 +117,9 @@ class LimitOptionsTest {
     @Test
     void shouldTakeTheLimitsOfSnapshots() {
         options.snapshotRate = "50MiB";
-        options.concurrentSnapshots = "2";
 
         assertThat(options.check(errors))
-                .returns(50L << 20, Limits::snapshotRate)
-                .returns(2, Limits::concurrentSnapshots);
+                .returns(50L << 20, Limits::snapshotRate);
         options.snapshotRate = "0";
         assertThat(options.check(errors).snapshotRate()).isZero();
         assertThat(errors.isEmpty()).isTrue();
@@ -131,13 +128,11 @@ class LimitOptionsTest {
     @Test
     void shouldSayWhatIsWrongWithTheLimitsOfSnapshots() {
         options.snapshotRate = "31KiB";
-        options.concurrentSnapshots = "17";
 
         options.check(errors);
 
         assertThatThrownBy(errors::throwIfAny)
-                .hasMessageContaining("--snapshot-rate \"31KiB\": expected bytes per second")
-                .hasMessageContaining("--max-concurrent-snapshots \"17\": expected a number from 1 to 16");
+                .hasMessageContaining("--snapshot-rate \"31KiB\": expected bytes per second");
     }
 
     @Test

@@ -12,12 +12,11 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.ListeningTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -103,10 +102,8 @@ class LogNamesTest {
     @Test
     void shouldNameMembersInTheLinesOfTheTransport() throws Exception {
         RaftCallback raft = new RecordingCallback();
-        TransportConfig config =
-                TransportConfig.builder(LOCAL, new ClusterId(0xc1)).build();
-        ListeningTransport transport =
-                ListeningTransport.builder(config, raft).listen("127.0.0.1", 0).build();
+        JettyRaftTransport transport =
+                JettyRaftTransport.builder(LOCAL, new ClusterId(0xc1)).listen("127.0.0.1", 0).build(raft);
         try (LogLines dialer = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
                 LogLines guard = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
                 LogLines drops = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {

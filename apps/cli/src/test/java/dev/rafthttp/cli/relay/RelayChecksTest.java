@@ -224,7 +224,7 @@ class RelayChecksTest {
         speakTls();
         flags.peering.uplinks = "a=https://a:443,c=https://c:443";
         flags.network.proxyUrl = "http://proxy:3128";
-        flags.network.stream = "9s";
+        flags.network.unreachable = "9s";
         assertThat(errors())
                 .contains(
                         "--listen-uplink \"http://10.0.0.2:2480\": expected https, since there is --peer-client-cert-auth");

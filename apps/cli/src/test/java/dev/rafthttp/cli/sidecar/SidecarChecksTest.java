@@ -238,10 +238,10 @@ class SidecarChecksTest {
         flags.member.name = "a";
         flags.member.initialCluster = "a=http://127.0.0.1:11380";
         flags.network.proxyUrl = "http://proxy:3128";
-        flags.network.dial = "3s";
+        flags.network.unreachable = "3s";
 
         assertThat(conclude().forwardProxy()).contains(URI.create("http://proxy:3128"));
-        assertThat(conclude().limits().timeouts()).containsOnlyKeys(PeerTimeout.DIAL);
+        assertThat(conclude().limits().timeouts()).containsOnlyKeys(PeerTimeout.UNREACHABLE);
     }
 
     @Test

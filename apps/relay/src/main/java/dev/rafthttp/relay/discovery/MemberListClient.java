@@ -2,6 +2,7 @@ package dev.rafthttp.relay.discovery;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
@@ -13,7 +14,6 @@ import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SystemScheduler;
-import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.spi.StreamType;
@@ -121,8 +121,8 @@ public final class MemberListClient implements AutoCloseable {
                         isAlone)
                 .headers(headers -> headers.put(Protocol.CLUSTER_ID, cluster.toString())
                         .put(Protocol.SERVER_FROM, member.toString())
-                        .put(Protocol.SERVER_VERSION, MemberProxy.DEFAULT_VERSION.toString())
-                        .put(Protocol.MIN_CLUSTER_VERSION, MemberProxy.MIN_CLUSTER_VERSION.toString())
+                        .put(Protocol.SERVER_VERSION, ServerVersion.DEFAULT.toString())
+                        .put(Protocol.MIN_CLUSTER_VERSION, ServerVersion.MIN_CLUSTER.toString())
                         .put(Protocol.RAFT_TO, NOBODY));
         return send(request)
                 .handle((response, failure) -> failure == null

@@ -160,7 +160,7 @@ final class Couplings {
 
         @Override
         public Optional<ServerVersion> announcedVersion() {
-            return Optional.of(versionOf(proxied).orElse(MemberProxy.DEFAULT_VERSION));
+            return Optional.of(versionOf(proxied).orElse(ServerVersion.DEFAULT));
         }
 
         @Override
@@ -195,7 +195,7 @@ final class Couplings {
             @Override
             public void versionAnnounced(ServerVersion version) {
                 ServerVersion before = versions.put(peer, version);
-                if (!version.equals(before == null ? MemberProxy.DEFAULT_VERSION : before)) {
+                if (!version.equals(before == null ? ServerVersion.DEFAULT : before)) {
                     versionChanged(peer);
                 }
             }

@@ -14,7 +14,6 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.snapshot.UploadRefusedException;
@@ -31,6 +30,7 @@ import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.transport.ReceiveBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -71,7 +71,7 @@ public final class MemberProxies implements AutoCloseable {
     private final RelayThreads threads;
 
     /** One budget for all member proxies, because they share a heap. */
-    private final MemoryBudget received;
+    private final ReceiveBudget received;
 
     private final Limits limits;
 
@@ -110,7 +110,7 @@ public final class MemberProxies implements AutoCloseable {
         this.limits = limits;
         this.faults = faults;
         this.uploads = uploads;
-        this.received = new MemoryBudget(limits.heap().receiveBytes());
+        this.received = new ReceiveBudget(limits.heap().receiveBytes());
         this.timer = Executors.newSingleThreadScheduledExecutor(MemberProxies::timerThread);
         this.events = new RelayEvents(log, topology, (task, millis) -> schedule(Duration.ofMillis(millis), task));
         this.couplings = new Couplings(topology, this::streams, (pause, task) -> schedule(pause, task), events);

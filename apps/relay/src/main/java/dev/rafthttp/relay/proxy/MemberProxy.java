@@ -7,12 +7,10 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.server.ListeningTransport;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.server.connector.CertifiedPosts;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
@@ -26,6 +24,8 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.ReceiveBudget;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -46,16 +46,11 @@ import org.eclipse.jetty.util.Callback;
  * frontend. Changed by {@link MemberProxies} only, under its lock; messages are sent from any thread.
  */
 public final class MemberProxy implements AutoCloseable {
-    /** The etcd version that a proxy announces until its member has announced its own. */
-    public static final ServerVersion DEFAULT_VERSION = new ServerVersion(3, 6, 0);
-
-    /** The lowest etcd version that a proxy accepts. WIRE: etcd's {@code MinClusterVersion}. */
-    public static final ServerVersion MIN_CLUSTER_VERSION = new ServerVersion(3, 0, 0);
-
     private final Topology topology;
     private final PeerPaths paths;
     private final Couplings couplings;
-    private final ListeningTransport transport;
+    private final JettyRaftTransport transport;
+    private final TransportInternals internals;
     private final Frontend frontend;
 
     /** The next hops of the members to which it talks. Read by any thread. */
@@ -101,43 +96,41 @@ public final class MemberProxy implements AutoCloseable {
             String relay,
             Duration grace,
             Limits limits,
-            MemoryBudget received) {
+            ReceiveBudget received) {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
-        TransportConfig config = config(member, topology, grace, limits)
+        this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
+        JettyRaftTransport.Builder builder = builder(member, topology, grace, limits)
                 .executor(threads.pool())
                 .scheduler(threads.timer())
-                .build();
-        this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
-        ListeningTransport.Builder builder = ListeningTransport.builder(config, callback)
-                .listeners(traffic.streamsOf(member.id()))
-                .listeners(List.of(events.snapshotsOf(member.id())))
                 .coupler(couplings.of(member.id()))
-                .received(received)
+                .receiveBudget(received)
                 .snapshotReceiver(snapshots.receiver());
         snapshots.folder().ifPresent(builder::snapshotUploads);
-        this.transport = builder.build();
+        traffic.streamsOf(member.id()).forEach(builder::listener);
+        this.transport = builder.listener(events.snapshotsOf(member.id())).build(callback);
+        this.internals = TransportInternals.of(transport);
         ServletContextHandler servlets = new ServletContextHandler("/");
-        transport.mountStreamsOn(servlets);
-        transport.mountUploadsOn(servlets);
+        internals.servlets().addStreamsTo(servlets);
+        internals.servlets().addUploadsTo(servlets);
 
         Handler forwarder = new Forwarder(
                 member.id(),
                 () -> this.member.nextHop(),
                 paths,
                 () -> new ClusterCheck(
-                        config.clusterId(),
-                        config.minClusterVersion(),
-                        version().orElse(DEFAULT_VERSION)),
+                        topology.cluster(),
+                        ServerVersion.MIN_CLUSTER,
+                        version().orElse(ServerVersion.DEFAULT)),
                 limits.access().unauthenticated(),
                 threads,
                 relay,
                 new PostInspector(
-                        topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, received, faults),
-                transport.registry(),
+                        topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, internals.runtime().environment().received(), faults),
+                internals.registry(),
                 snapshots.uplink(),
-                transport.tls(),
+                internals.runtime().tls(),
                 topology.forwardProxyTo(member.id()));
         Handler routed = new Router(paths, servlets, certified(forwarder));
         Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
@@ -148,7 +141,7 @@ public final class MemberProxy implements AutoCloseable {
                 this::mayBeMember,
                 watched,
                 grace,
-                transport.tls().filter(files -> !config.isListenerPlain()),
+                internals.runtime().tls().filter(files -> !topology.areListenersPlain()),
                 limits.access());
     }
 
@@ -192,12 +185,9 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** The configuration of the transport that proxies a member. */
-    private static TransportConfig.Builder config(
-            RelayMember member, Topology topology, Duration grace, Limits limits) {
-        TransportConfig.Builder config = TransportConfig.builder(member.id(), topology.cluster())
+    private static JettyRaftTransport.Builder builder(RelayMember member, Topology topology, Duration grace, Limits limits) {
+        JettyRaftTransport.Builder config = JettyRaftTransport.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
-                .serverVersion(DEFAULT_VERSION)
-                .minClusterVersion(MIN_CLUSTER_VERSION)
                 .unknownTypes(true)
                 .closeTimeout(grace);
         limits.applyTo(config);
@@ -228,7 +218,7 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     private void impersonated(MemberId other) {
-        transport.registry().find(other).ifPresent(Peer::impersonated);
+        internals.registry().find(other).ifPresent(Peer::impersonated);
     }
 
     public RelayMember member() {
@@ -291,7 +281,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** The ID that the requests of its transport carry. */
     String instance() {
-        return transport.registry().instance().toString();
+        return internals.registry().instance().toString();
     }
 
     /** Opens and closes its streams, each together with its other half. */

@@ -169,7 +169,7 @@ class CouplingsTest {
     @Test
     void shouldTellTheOtherRelayWhenTheMemberAnnouncesAnotherVersion() {
         couplings.met(Relays.A, Relays.B);
-        assertThat(ofA.announcedVersion()).contains(MemberProxy.DEFAULT_VERSION);
+        assertThat(ofA.announcedVersion()).contains(ServerVersion.DEFAULT);
 
         couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(OLD);
         assertThat(ofA.announcedVersion()).contains(OLD);

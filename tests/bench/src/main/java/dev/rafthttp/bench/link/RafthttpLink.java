@@ -86,7 +86,7 @@ public final class RafthttpLink implements Link {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, CLUSTER);
         settings.accept(builder);
         if (isCrowded) {
-            builder.streamTimeout(CROWDED_TIMEOUT).dialTimeout(CROWDED_TIMEOUT);
+            builder.streamTimeout(CROWDED_TIMEOUT).unreachableTimeout(CROWDED_TIMEOUT);
         }
         JettyRaftTransport transport = builder.listen("127.0.0.1", 0).build(new Receiver(received));
         transport.start();

@@ -42,7 +42,7 @@ public final class EmbeddedFollower extends FollowerMember {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id(), founders.cluster())
                 .peerUrls(List.of(url))
                 .serverVersion(version)
-                .dialTimeout(PATIENCE)
+                .unreachableTimeout(PATIENCE)
                 .peerDialect(Dialect.ETCD);
         tls.ifPresent(builder::tls);
         transport = builder.build(this);

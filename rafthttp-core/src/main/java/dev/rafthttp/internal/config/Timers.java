@@ -1,0 +1,105 @@
+package dev.rafthttp.internal.config;
+
+import java.time.Duration;
+
+/**
+ * The timeouts and intervals of a transport. Users set the first six; {@link #of} derives the others.
+ *
+ * @param unreachableTimeout silence after which a peer is reported as unreachable
+ * @param streamTimeout silence after which a push stream is closed
+ * @param snapshotTimeout time without progress after which a snapshot fails
+ * @param proxiedStreamAge age before which a push stream through an HTTP proxy is renewed
+ * @param closeTimeout bound for closing the transport
+ * @param slowDelay added latency that makes a peer slow
+ * @param dialTimeout time to connect and to have a stream accepted
+ * @param readTimeout silence after which a post or a stream of etcd's dialect fails
+ * @param linkHeartbeatInterval between link heartbeats on a push stream
+ * @param ackInterval longest pause between acknowledgements while messages flow
+ * @param ackIdleInterval longest pause between acknowledgements on an idle stream
+ * @param probeInterval between probes of a peer
+ * @param redial the pauses between dials
+ */
+public record Timers(
+        Duration unreachableTimeout,
+        Duration streamTimeout,
+        Duration snapshotTimeout,
+        Duration proxiedStreamAge,
+        Duration closeTimeout,
+        Duration slowDelay,
+        Duration dialTimeout,
+        Duration readTimeout,
+        Duration linkHeartbeatInterval,
+        Duration ackInterval,
+        Duration ackIdleInterval,
+        Duration probeInterval,
+        Redial redial) {
+
+    public static final Duration DEFAULT_UNREACHABLE_TIMEOUT = Duration.ofMillis(1500);
+    public static final Duration DEFAULT_SNAPSHOT_TIMEOUT = Duration.ofSeconds(30);
+    public static final Duration DEFAULT_PROXIED_STREAM_AGE = Duration.ofSeconds(25);
+    public static final Duration DEFAULT_CLOSE_TIMEOUT = Duration.ofSeconds(5);
+    public static final Duration DEFAULT_SLOW_DELAY = Duration.ofMillis(40);
+
+    /** WIRE: etcd's {@code ConnReadTimeout}. Each end derives its link heartbeats from it, so both must agree. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(3);
+
+    /**
+     * The pauses between dials.
+     *
+     * @param min first pause of a push stream's jittered exponential backoff
+     * @param max last pause of that backoff
+     * @param afterRejection after a rejection that is unlikely to change, such as by another cluster
+     * @param pull before a stream of etcd's dialect is dialed again
+     */
+    public record Redial(Duration min, Duration max, Duration afterRejection, Duration pull) {
+        static final Redial DEFAULT =
+                new Redial(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(100));
+    }
+
+    /** The stream timeout for an unreachable timeout: 5 s, or proportionally more if that timeout was raised. */
+    public static Duration defaultStreamTimeout(Duration unreachableTimeout) {
+        return atLeastDefault(unreachableTimeout).multipliedBy(10).dividedBy(3);
+    }
+
+    /** Derives the intervals from the two timeouts, so that three signs of life fit into the shorter one. */
+    public static Timers of(
+            Duration unreachableTimeout,
+            Duration streamTimeout,
+            Duration snapshotTimeout,
+            Duration proxiedStreamAge,
+            Duration closeTimeout,
+            Duration slowDelay) {
+        // Never longer than by default, because the peer may have the default timeouts.
+        Duration signOfLife = min(min(unreachableTimeout, streamTimeout), DEFAULT_UNREACHABLE_TIMEOUT)
+                .dividedBy(3);
+        Duration dialTimeout =
+                atLeastDefault(unreachableTimeout).multipliedBy(2).dividedBy(3);
+        Duration ackInterval = signOfLife.dividedBy(5);
+        return new Timers(
+                unreachableTimeout,
+                streamTimeout,
+                snapshotTimeout,
+                proxiedStreamAge,
+                closeTimeout,
+                slowDelay,
+                dialTimeout,
+                READ_TIMEOUT,
+                signOfLife,
+                ackInterval,
+                signOfLife,
+                PROBE_INTERVAL,
+                Redial.DEFAULT);
+    }
+
+    private static Duration atLeastDefault(Duration unreachableTimeout) {
+        return unreachableTimeout.compareTo(DEFAULT_UNREACHABLE_TIMEOUT) > 0
+                ? unreachableTimeout
+                : DEFAULT_UNREACHABLE_TIMEOUT;
+    }
+
+    private static Duration min(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
+    }
+}

@@ -1,0 +1,19 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.peer.PeerRegistry;
+
+/** The parts of a transport that the relay puts behind its own frontend. */
+public interface TransportInternals {
+    /** The parts of a transport that {@code JettyRaftTransport.Builder} has built. */
+    static TransportInternals of(RaftTransport transport) {
+        return (TransportInternals) transport;
+    }
+
+    TransportRuntime runtime();
+
+    PeerRegistry registry();
+
+    RaftServlets servlets();
+}

@@ -1,0 +1,123 @@
+package dev.rafthttp.transport;
+
+import dev.rafthttp.HeapLimits;
+import dev.rafthttp.internal.client.PeerManager;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.server.RaftHttpServer;
+import dev.rafthttp.internal.server.RaftServlets;
+import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A {@link PeerManager}, which sends, that also listens. Both halves share one {@link TransportRuntime}. */
+final class ListeningTransport extends PeerManager implements JettyRaftTransport, TransportInternals {
+    private static final Logger LOG = LoggerFactory.getLogger(JettyRaftTransport.class);
+
+    private final TransportRuntime runtime;
+    private final Optional<Uploads> uploads;
+    private final RaftServlets servlets;
+    private final RaftHttpServer server;
+
+    ListeningTransport(
+            TransportRuntime runtime,
+            List<InetSocketAddress> addresses,
+            SnapshotReceiver snapshots,
+            Optional<FileSnapshotStore> uploadStore) {
+        super(runtime);
+        this.runtime = runtime;
+        uploads = uploadStore.map(store -> new Uploads(runtime.environment(), store, snapshots));
+        servlets = new RaftServlets(runtime.environment(), registry(), snapshots, uploads, runtime.tls());
+        server = new RaftHttpServer(runtime, servlets, addresses);
+    }
+
+    @Override
+    public void mountOn(ServletContextHandler context) {
+        LOG.warn(
+                "member {} is mounted in another server, which has to limit connections, header timeouts and request rates itself: the transport's own limits apply only where it listens",
+                runtime.environment().config().memberId());
+        servlets.addTo(context);
+    }
+
+    @Override
+    public TransportRuntime runtime() {
+        return runtime;
+    }
+
+    @Override
+    public RaftServlets servlets() {
+        return servlets;
+    }
+
+    @Override
+    public HeapLimits limits() {
+        return runtime.environment().config().limits();
+    }
+
+    @Override
+    public List<URI> urls() {
+        return server.urls();
+    }
+
+    @Override
+    public SortedMap<String, Long> refusedConnections() {
+        return server.refusedConnections();
+    }
+
+    @Override
+    public SortedMap<Integer, Long> refusedRequests() {
+        return server.refusedRequests();
+    }
+
+    @Override
+    public Map<String, Executor> threads() {
+        Map<String, Executor> threads = super.threads();
+        threads.putAll(server.selectors());
+        return threads;
+    }
+
+    /**
+     * Binds every address before it dials a peer. A second process of the same member fails to bind, and must not have
+     * replaced the streams of the first process by then.
+     *
+     * @throws java.io.UncheckedIOException if an address cannot be bound; no peer has been dialled then
+     * @throws IllegalStateException if the transport was started or closed before
+     */
+    @Override
+    public void start() {
+        runtime.start();
+        try {
+            server.bind();
+            uploads.ifPresent(Uploads::start);
+            super.start();
+            server.start();
+            runtime.checkExecutor();
+        } catch (Throwable e) {
+            close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        server.close(runtime.closing());
+        super.close();
+        uploads.ifPresent(Uploads::close);
+        runtime.close();
+    }
+
+    @Override
+    public String toString() {
+        return "transport at " + urls() + ", " + super.toString();
+    }
+}

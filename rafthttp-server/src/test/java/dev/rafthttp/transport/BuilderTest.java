@@ -1,0 +1,148 @@
+package dev.rafthttp.transport;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.HeapLimits;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.Timers;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** What the builder derives, and what it rejects. */
+class BuilderTest {
+    private static final MemberId MEMBER = new MemberId(1);
+    private static final ClusterId CLUSTER = new ClusterId(2);
+
+    @Test
+    void shouldHaveTheDocumentedDefaults() {
+        TransportConfig config = build(builder -> builder);
+
+        assertThat(config.serverVersion()).hasToString("3.6.0");
+        assertThat(config.limits()).isEqualTo(HeapLimits.OF_JVM);
+        assertThat(config.timers())
+                .returns(ofMillis(1500), Timers::unreachableTimeout)
+                .returns(ofSeconds(5), Timers::streamTimeout)
+                .returns(ofSeconds(1), Timers::dialTimeout)
+                .returns(ofMillis(500), Timers::linkHeartbeatInterval)
+                .returns(ofMillis(100), Timers::ackInterval)
+                .returns(ofMillis(500), Timers::ackIdleInterval);
+    }
+
+    @Test
+    void shouldHaveTheDefaultsThatUnitTestsAssume() {
+        assertThat(TestConfig.of(MEMBER, CLUSTER).build()).isEqualTo(build(builder -> builder));
+    }
+
+    @Test
+    void shouldWaitLongerButSignalAsOftenWhenTheUnreachableTimeoutIsRaised() {
+        assertThat(build(builder -> builder.unreachableTimeout(ofSeconds(15))).timers())
+                .returns(ofSeconds(50), Timers::streamTimeout)
+                .returns(ofSeconds(10), Timers::dialTimeout)
+                .returns(ofMillis(500), Timers::linkHeartbeatInterval)
+                .returns(ofMillis(500), Timers::ackIdleInterval);
+    }
+
+    @Test
+    void shouldSignalMoreOftenWhenEitherTimeoutIsLowered() {
+        for (Timers timers : List.of(
+                build(builder -> builder.unreachableTimeout(ofMillis(300))).timers(),
+                build(builder -> builder.streamTimeout(ofMillis(300))).timers())) {
+            assertThat(timers)
+                    .returns(ofSeconds(1), Timers::dialTimeout)
+                    .returns(ofMillis(100), Timers::linkHeartbeatInterval)
+                    .returns(ofMillis(100), Timers::ackIdleInterval)
+                    .returns(ofMillis(20), Timers::ackInterval);
+        }
+    }
+
+    @Test
+    void shouldGrowTheDefaultBudgetWhenTheMessageLimitNeedsIt() {
+        int bytes = (int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 3);
+
+        assertThat(build(builder -> builder.maxMessageBytes(bytes)).limits().receiveBytes())
+                .isGreaterThanOrEqualTo(2L * bytes);
+    }
+
+    @Test
+    void shouldShrinkTheDefaultLimitsWhenTheBudgetIsSmall() {
+        assertThat(build(builder -> builder.receiveBudget(new ReceiveBudget(4 << 20)))
+                        .limits())
+                .returns(2 << 20, HeapLimits::messageBytes)
+                .returns(1 << 20, HeapLimits::postBytes);
+    }
+
+    static Stream<Arguments> errors() {
+        return Stream.of(
+                error(
+                        b -> b.serverVersion(new ServerVersion(2, 4, 0)),
+                        "the server version is 2.4.0: expected at least 3.0.0"),
+                error(b -> b.maxMessageBytes(1023), "the message limit is 1023 bytes: expected 1024 to "),
+                error(b -> b.maxPostBytes(1L << 40), "the post limit is 1099511627776 bytes: expected 1024 to "),
+                error(b -> b.maxQueueBytes(0), "the queue limit is 0 bytes: expected 1024 to "),
+                error(
+                        b -> b.maxPostBytes(2048).receiveBudget(new ReceiveBudget(4096)),
+                        "the post limit is 2048 bytes, but the receive budget allows only 1024"),
+                error(
+                        b -> b.unreachableTimeout(Duration.ofDays(366)),
+                        "the unreachable timeout is 8784h: expected 0.1s to 8760h"),
+                error(b -> b.streamTimeout(ofSeconds(Long.MAX_VALUE)), "the stream timeout is 2562047788015215h30m7s"),
+                error(b -> b.proxiedStreamAge(Duration.ZERO), "the age of a proxied stream is 0s: expected 0.1s to"),
+                error(b -> b.closeTimeout(ofSeconds(-1)), "the close timeout is -1s: expected 0.001s to"),
+                error(b -> b.heartbeatCoalescing(ofSeconds(2)), "heartbeat coalescing is 2s: expected 0s to 1s"),
+                error(b -> b.snapshotRate(1), "snapshot rate is 1 bytes per second: expected at least 32768"),
+                error(b -> b.peer(MEMBER, "http://a:1"), "member 1 is this member itself"),
+                error(b -> b.peerUrls(List.of(URI.create("ftp://a:1"))), "peer URL \"ftp://a:1\" is not of the form"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("errors")
+    void shouldNameTheValueAndTheLimitWhenASettingIsInvalid(
+            UnaryOperator<JettyRaftTransport.Builder> settings, String error) {
+        assertThatThrownBy(() -> build(settings))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageStartingWith(error);
+    }
+
+    @Test
+    void shouldNameEveryTlsFileThatCannotBeUsed(@TempDir Path directory) throws IOException {
+        Path absent = directory.resolve("absent.pem");
+        Path empty = Files.createFile(directory.resolve("key.pem"));
+
+        assertThatThrownBy(() -> build(builder -> builder.tls(PeerTls.of(absent, empty))))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("certificate file " + absent + " is not there; expected a PEM file")
+                .hasMessageContaining("key file " + empty + " is not PEM: ");
+    }
+
+    private static Arguments error(UnaryOperator<JettyRaftTransport.Builder> settings, String message) {
+        return Arguments.of(settings, message);
+    }
+
+    private static TransportConfig build(UnaryOperator<JettyRaftTransport.Builder> settings) {
+        try (JettyRaftTransport transport =
+                settings.apply(JettyRaftTransport.builder(MEMBER, CLUSTER)).build(new RecordingCallback())) {
+            return TransportInternals.of(transport).runtime().environment().config();
+        }
+    }
+}
