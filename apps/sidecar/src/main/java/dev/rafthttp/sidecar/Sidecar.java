@@ -1,7 +1,6 @@
 package dev.rafthttp.sidecar;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
@@ -17,6 +16,7 @@ import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.state.Folders;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.metrics.export.PrometheusMetrics;

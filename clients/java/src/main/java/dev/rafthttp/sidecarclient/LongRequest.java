@@ -1,13 +1,11 @@
 package dev.rafthttp.sidecarclient;
 
-import dev.rafthttp.internal.util.Backoff;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,8 +34,7 @@ final class LongRequest implements AutoCloseable {
     private volatile boolean isConnected;
 
     // Owned by the thread.
-    private final Backoff backoff =
-            new Backoff(FIRST_PAUSE.toNanos(), LONGEST_PAUSE.toNanos(), RandomGenerator.getDefault());
+    private long pauseNanos = FIRST_PAUSE.toNanos();
     private boolean isOutage;
     private long connectedNanos;
 
@@ -83,13 +80,19 @@ final class LongRequest implements AutoCloseable {
                 } catch (IOException | RuntimeException failure) {
                     ended(failure);
                 }
-            } while (!closed.await(backoff.nextNanos(), TimeUnit.NANOSECONDS));
+            } while (!closed.await(nextPauseNanos(), TimeUnit.NANOSECONDS));
         } catch (WrongSidecarException wrong) {
             isConnected = false;
             refused.accept(wrong);
         } catch (InterruptedException closing) {
             LOG.debug("{}: interrupted, as closing does", what);
         }
+    }
+
+    private long nextPauseNanos() {
+        long pause = pauseNanos;
+        pauseNanos = Math.min(2 * pause, LONGEST_PAUSE.toNanos());
+        return pause;
     }
 
     private void connected() {
@@ -105,7 +108,7 @@ final class LongRequest implements AutoCloseable {
         // When two nodes use one sidecar, each ends the other's request at once. Such a request is repeated as seldom
         // as a request that fails.
         if (isConnected && System.nanoTime() - connectedNanos > LONGEST_PAUSE.toNanos()) {
-            backoff.reset();
+            pauseNanos = FIRST_PAUSE.toNanos();
         }
         isConnected = false;
         if (closed.getCount() > 0 && !isOutage) {

@@ -3,7 +3,8 @@ package dev.rafthttp.admin.faults;
 import dev.rafthttp.Lane;
 import dev.rafthttp.admin.json.Routed;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -11,9 +12,6 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** A rule at work: its chance in each direction, and what it has done. Any thread. */
 final class ActiveRule {
-    private static final int HITS = 0;
-    private static final int JITTER = 1;
-
     private final FaultRule rule;
     private final long seed;
     private final int number;
@@ -24,14 +22,19 @@ final class ActiveRule {
 
     /** The messages of one direction for which the rule is. */
     private static final class OneDirection {
-        private final long state;
-        private final AtomicLong messages = new AtomicLong();
+        /** One per direction, so that a seed gives the same faults however the directions interleave. */
+        private final SplittableRandom random;
 
         /** When the next message may be sent, if the direction is throttled. Guarded by this. */
         private long freeNanos = System.nanoTime();
 
-        OneDirection(long state) {
-            this.state = state;
+        OneDirection(long seed) {
+            random = new SplittableRandom(seed);
+        }
+
+        /** A number from 0 to less than 1. */
+        synchronized double nextRandom() {
+            return random.nextDouble();
         }
 
         synchronized long reserve(long nowNanos, long neededNanos) {
@@ -53,32 +56,23 @@ final class ActiveRule {
 
     private OneDirection of(Routed message) {
         return directions.computeIfAbsent(
-                Direction.of(message), key -> new OneDirection(SeededRandom.state(seed, number, key.from(), key.to())));
+                Direction.of(message), key -> new OneDirection(Objects.hash(seed, number, key.from(), key.to())));
     }
 
-    /**
-     * Decides about a message.
-     *
-     * @return the number of the message in its direction, for {@link #delayNanos}; empty if it gets no fault from this rule
-     */
-    OptionalLong hit(Routed message, String type, Lane lane) {
+    /** Whether a message gets this rule's fault. */
+    boolean hit(Routed message, String type, Lane lane) {
         if (!rule.isFor(message, type, lane)) {
-            return OptionalLong.empty();
+            return false;
         }
         matched.increment();
-        OneDirection direction = of(message);
-        long n = direction.messages.getAndIncrement();
-        if (SeededRandom.number(direction.state, n, HITS) >= rule.probability()
-                || applied.getAndUpdate(done -> Math.min(done + 1, rule.limit())) >= rule.limit()) {
-            return OptionalLong.empty();
-        }
-        return OptionalLong.of(n);
+        return of(message).nextRandom() < rule.probability()
+                && applied.getAndUpdate(done -> Math.min(done + 1, rule.limit())) < rule.limit();
     }
 
-    /** How long to delay the n-th message of its direction. */
-    long delayNanos(Routed message, long n) {
+    /** How long to delay a message. */
+    long delayNanos(Routed message) {
         return rule.delay().toNanos()
-                + (long) (rule.jitter().toNanos() * SeededRandom.number(of(message).state, n, JITTER));
+                + (long) (rule.jitter().toNanos() * of(message).nextRandom());
     }
 
     /** How long a message has to wait so that its direction has no more bytes per second than allowed. */

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -115,9 +114,8 @@ public final class FaultInjector implements AutoCloseable {
         }
         String type = MessageText.type(routed.message());
         for (ActiveRule rule : rules) {
-            OptionalLong hit = rule.hit(routed, type, lane);
-            if (hit.isPresent()) {
-                return Optional.of(apply(rule, hit.getAsLong(), routed, path));
+            if (rule.hit(routed, type, lane)) {
+                return Optional.of(apply(rule, routed, path));
             }
         }
         return Optional.empty();
@@ -133,7 +131,7 @@ public final class FaultInjector implements AutoCloseable {
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)
-                    && rule.hit(Routed.of(snapshot), type, Lane.PIPELINE).isPresent()) {
+                    && rule.hit(Routed.of(snapshot), type, Lane.PIPELINE)) {
                 path.dropped(snapshot, LOST);
                 return true;
             }
@@ -141,7 +139,7 @@ public final class FaultInjector implements AutoCloseable {
         return false;
     }
 
-    private CompletionStage<Void> apply(ActiveRule rule, long n, Routed routed, MessagePath path) {
+    private CompletionStage<Void> apply(ActiveRule rule, Routed routed, MessagePath path) {
         switch (rule.rule().action()) {
             case DROP -> path.dropped(routed.message(), LOST);
             case CUT -> {
@@ -153,12 +151,12 @@ public final class FaultInjector implements AutoCloseable {
                 return send(routed, path);
             }
             case DELAY -> {
-                if (!delayed.keep(routed.message(), rule.delayNanos(routed, n), () -> send(routed, path))) {
+                if (!delayed.keep(routed.message(), rule.delayNanos(routed), () -> send(routed, path))) {
                     overflow(rule, routed, path);
                 }
             }
             case REORDER -> {
-                return reorder(rule, n, routed, path);
+                return reorder(rule, routed, path);
             }
             case THROTTLE -> {
                 return throttle(rule, routed, path);
@@ -172,7 +170,7 @@ public final class FaultInjector implements AutoCloseable {
         path.dropped(routed.message(), FULL);
     }
 
-    private CompletionStage<Void> reorder(ActiveRule rule, long n, Routed routed, MessagePath path) {
+    private CompletionStage<Void> reorder(ActiveRule rule, Routed routed, MessagePath path) {
         Sequence sequence = Sequence.of(routed);
         Waiting one = new Waiting(routed, path);
         if (waiting.putIfAbsent(sequence, one) != null) {
@@ -181,7 +179,7 @@ public final class FaultInjector implements AutoCloseable {
         }
         boolean isKept = delayed.keep(
                 routed.message(),
-                rule.delayNanos(routed, n),
+                rule.delayNanos(routed),
                 () -> waiting.remove(sequence, one) ? path.send(routed.message()) : RaftCallback.TAKEN);
         if (!isKept && waiting.remove(sequence, one)) {
             overflow(rule, routed, path);

@@ -1,13 +1,10 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.internal.server.connector.ConnectionLimiter;
-import dev.rafthttp.internal.server.connector.PeerConnectors;
-import dev.rafthttp.internal.tls.TlsFilesException;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecarclient.protocol.SidecarAddress;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.tls.PeerTls;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -16,11 +13,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.AbstractConnector;
-import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -28,6 +24,7 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.HostPort;
+import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +33,9 @@ import org.slf4j.LoggerFactory;
 public final class ApiServer implements AutoCloseable {
     /** The longest path of a Unix socket's directory: the socket is made in it as {@code .xyz/s}, before it gets its name. */
     public static final int MAX_UNIX_FOLDER_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
+
+    /** Connections that may wait to be accepted. With Java's 50, a burst of requests would lose a second to TCP. */
+    static final int BACKLOG = 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
 
@@ -62,7 +62,6 @@ public final class ApiServer implements AutoCloseable {
     private final Server jetty;
     private final GracefulHandler requests;
     private final Listener listener;
-    private final Optional<ApiTls> tls;
     private boolean isBound;
 
     /** Where the server listens. */
@@ -83,7 +82,6 @@ public final class ApiServer implements AutoCloseable {
      * @param listen {@code http(s)://HOST:PORT} or {@code unix:/PATH}
      * @param token what requests must have, unless they ask for the health; empty: nothing
      * @param tls for {@code https}: certificate and key, which are read again when they change
-     * @throws CannotListenException if the files of TLS cannot be used
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
         this(listen, token, tls, api, Limits.OF_JVM.apiConnections());
@@ -95,7 +93,7 @@ public final class ApiServer implements AutoCloseable {
      * @param connections how many may be in use by those who may use the API. Unauthenticated clients may have half as many
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api, int connections) {
-        this(listen, guarded(listen, token, new ClientQuota(api)), LAST_BYTES, tls, connections);
+        this(listen, api, users -> guarded(listen, token, users), LAST_BYTES, tls, connections);
         token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
     }
 
@@ -116,10 +114,16 @@ public final class ApiServer implements AutoCloseable {
 
     /** @param lastBytes how long requests may go on when it is closed */
     public ApiServer(URI listen, Handler api, Duration lastBytes) {
-        this(listen, api, lastBytes, Optional.empty(), Limits.OF_JVM.apiConnections());
+        this(listen, api, UnaryOperator.identity(), lastBytes, Optional.empty(), Limits.OF_JVM.apiConnections());
     }
 
-    private ApiServer(URI listen, Handler api, Duration lastBytes, Optional<PeerTls> tls, int connections) {
+    private ApiServer(
+            URI listen,
+            Handler api,
+            UnaryOperator<Handler> guards,
+            Duration lastBytes,
+            Optional<PeerTls> tls,
+            int connections) {
         this.listen = listen;
         this.lastBytes = lastBytes;
         QueuedThreadPool threads = new QueuedThreadPool(THREADS, MIN_THREADS);
@@ -127,10 +131,10 @@ public final class ApiServer implements AutoCloseable {
         threads.setDaemon(true);
         jetty = new Server(threads);
         jetty.setErrorHandler(new JsonErrors());
-        requests = new GracefulHandler(api);
-        ConnectionLimiter limiter = new ConnectionLimiter(ClientQuota.limits(connections), System::nanoTime);
-        RefusalLog.addTo(jetty, limiter);
-        jetty.setHandler(limiter.before(request -> false, requests));
+        ConnectionQuota quota = new ConnectionQuota(connections, api);
+        requests = new GracefulHandler(guards.apply(quota));
+        RefusalLog.addTo(jetty, quota);
+        jetty.setHandler(requests);
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
@@ -142,22 +146,9 @@ public final class ApiServer implements AutoCloseable {
         } else {
             listener = tcp(http1);
         }
-        for (Connector connector : jetty.getConnectors()) {
-            limiter.addTo((AbstractConnector) connector);
-        }
-        this.tls = tls.map(files -> speakTls(files, threads));
-    }
-
-    private ApiTls speakTls(PeerTls files, Executor executor) {
-        try {
-            ApiTls made = new ApiTls(files, executor);
-            for (Connector connector : jetty.getConnectors()) {
-                made.addTo((AbstractConnector) connector);
-            }
-            return made;
-        } catch (TlsFilesException e) {
-            throw new CannotListenException(listen, e);
-        }
+        AbstractConnector connector = (AbstractConnector) jetty.getConnectors()[0];
+        http1.addEventListener(quota);
+        tls.map(ApiTls::new).ifPresent(files -> files.addTo(connector));
     }
 
     /** Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link UnixListener}. */
@@ -167,10 +158,12 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private Listener tcp(HttpConnectionFactory connections) {
-        ServerConnector connector = PeerConnectors.newConnector(jetty, connections);
-        UrlHost host = UrlHost.of(listen);
-        connector.setHost(host.name());
-        connector.setPort(host.port());
+        // No acceptor thread: with one, the port would stay bound for a moment after the server has stopped.
+        ServerConnector connector = new ServerConnector(jetty, 0, 1, connections);
+        HostPort address = new HostPort(listen.getRawAuthority());
+        connector.setHost(address.getHost());
+        connector.setPort(address.getPort());
+        connector.setAcceptQueueSize(BACKLOG);
         connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
         return new Listener() {
@@ -186,7 +179,10 @@ public final class ApiServer implements AutoCloseable {
 
             @Override
             public void close() {
-                PeerConnectors.release(connector);
+                // Jetty does not close the channel of a connector that was opened and never started.
+                if (connector.getTransport() instanceof Closeable channel) {
+                    IO.close(channel);
+                }
             }
         };
     }
@@ -216,7 +212,6 @@ public final class ApiServer implements AutoCloseable {
         }
         try {
             jetty.start();
-            tls.ifPresent(ApiTls::start);
             listener.open();
         } catch (IOException e) {
             throw new CannotListenException(listen, e);
@@ -232,7 +227,6 @@ public final class ApiServer implements AutoCloseable {
     @Override
     public void close() {
         awaitRequests();
-        tls.ifPresent(ApiTls::close);
         try {
             jetty.stop();
         } catch (Exception e) {

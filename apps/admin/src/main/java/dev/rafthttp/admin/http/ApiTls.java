@@ -1,47 +1,67 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.server.connector.ServerTls;
-import dev.rafthttp.internal.tls.TlsFilesException;
-import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.support.RateLimitedLogger;
+import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.tls.PeerTls;
-import java.util.concurrent.Executor;
+import dev.rafthttp.tls.TlsProtocol;
+import java.io.Closeable;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.AbstractConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
 
-/** The TLS of an {@link ApiServer}, whose files are read again when they change. Used by the thread that owns the server. */
-final class ApiTls implements AutoCloseable {
-    private final SystemScheduler scheduler = new SystemScheduler("api-tls");
-    private final TlsReloader files;
-    private final ServerTls tls;
+/** The TLS of an {@link ApiServer}. While the server runs, new connections follow changes of the files. */
+final class ApiTls extends SslContextFactory.Server implements SslHandshakeListener {
+    private final RateLimitedLogger log = new RateLimitedLogger(ApiTls.class);
+    private final PeerTls files;
+    private @Nullable Closeable watch;
 
-    /**
-     * Reads the files.
-     *
-     * @param executor reads them again; must be running from {@link #start} to {@link #close}
-     * @throws TlsFilesException if they cannot be used
-     */
-    ApiTls(PeerTls tls, Executor executor) throws TlsFilesException {
-        try {
-            files = new TlsReloader(tls, scheduler, executor);
-        } catch (TlsFilesException e) {
-            scheduler.close();
-            throw e;
+    ApiTls(PeerTls files) {
+        this.files = files;
+        setNeedClientAuth(files.clientCertAuth());
+        TlsProtocol protocol = files.protocol();
+        setIncludeProtocols(protocol.javaVersions());
+        if (!protocol.cipherSuites().isEmpty()) {
+            // Jetty's list of weak cipher suites would remove some that the user has chosen.
+            setExcludeCipherSuites();
+            setIncludeCipherSuites(protocol.javaCipherSuites());
         }
-        this.tls = new ServerTls(files, scheduler::nanoTime);
     }
 
+    /** Puts TLS around the protocol of a connector that is not started yet. */
     void addTo(AbstractConnector connector) {
-        tls.addTo(connector);
-    }
-
-    /** Begins to look for changed files. */
-    void start() {
-        files.start();
+        SslConnectionFactory factory = new SslConnectionFactory(this, connector.getDefaultProtocol());
+        // It would compare our certificate with the request's host, which the client has already done.
+        factory.setEnsureSecureRequestCustomizer(false);
+        connector.addFirstConnectionFactory(factory);
+        connector.addBean(this, false);
     }
 
     @Override
-    public void close() {
-        files.close();
-        scheduler.close();
+    protected void doStart() throws Exception {
+        watch = TlsContexts.watch(files, this::use);
+        super.doStart();
+    }
+
+    private void use(SSLContext context) {
+        try {
+            reload(same -> same.setSslContext(context));
+        } catch (Exception e) {
+            throw new IllegalStateException("the API cannot use the certificate in " + files.certFile(), e);
+        }
+    }
+
+    @Override
+    public void handshakeFailed(Event event, Throwable failure) {
+        log.warn("a TLS handshake with a client of the API failed: {}", failure.getMessage());
+    }
+
+    @Override
+    protected void doStop() throws Exception {
+        IO.close(watch);
+        super.doStop();
     }
 }

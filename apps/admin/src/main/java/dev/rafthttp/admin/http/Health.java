@@ -1,16 +1,19 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.util.SystemScheduler;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * {@code GET /healthz}: fails while a thread of the transport is stuck, so that a supervisor restarts the process. Each second
@@ -24,10 +27,14 @@ public final class Health implements AutoCloseable {
     /** Several election timeouts. The other members have given this one up by then. */
     static final int STUCK_TICKS = 5;
 
-    private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Logger LOG = LoggerFactory.getLogger(Health.class);
 
     private final Supplier<Map<String, Executor>> threads;
-    private final SystemScheduler timer = new SystemScheduler("health");
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "health");
+        thread.setDaemon(true);
+        return thread;
+    });
 
     /** How many tasks each thread has been given since it last ran one. */
     private final Map<String, Integer> pending = new ConcurrentHashMap<>();
@@ -39,7 +46,7 @@ public final class Health implements AutoCloseable {
 
     /** Begins to watch. */
     public void start() {
-        timer.repeat(this::tick, TICK_NANOS, TICK_NANOS);
+        var unused = timer.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }
 
     void tick() {
@@ -47,7 +54,12 @@ public final class Health implements AutoCloseable {
         pending.keySet().retainAll(now.keySet());
         now.forEach((name, thread) -> {
             pending.merge(name, 1, Integer::sum);
-            thread.execute(() -> pending.remove(name));
+            try {
+                thread.execute(() -> pending.remove(name));
+            } catch (RuntimeException e) {
+                // An exception would end the ticks. The task stays pending, so a lasting failure shows as stuck.
+                LOG.debug("{} rejected a health check", name, e);
+            }
         });
     }
 
@@ -75,6 +87,6 @@ public final class Health implements AutoCloseable {
 
     @Override
     public void close() {
-        timer.close();
+        timer.shutdownNow();
     }
 }

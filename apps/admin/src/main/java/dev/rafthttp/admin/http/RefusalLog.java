@@ -1,7 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.server.connector.ConnectionLimiter;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -11,16 +10,12 @@ import java.util.regex.Pattern;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Counts and logs the requests that a server refuses. There is a limit of lines per reason, because a faulty program
  * may send thousands of wrong requests, and these must not hide other errors. Any thread.
  */
 public final class RefusalLog {
-    private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
-
     /** The most characters of a path that are logged. */
     private static final int SHOWN_CHARS = 100;
 
@@ -31,19 +26,19 @@ public final class RefusalLog {
 
     private static final Pattern VALUE = Pattern.compile("[0-9]+|\"[^\"]*\"");
 
-    private final Map<String, LogLimiter> limiters = new ConcurrentHashMap<>();
+    private final Map<String, RateLimitedLogger> limiters = new ConcurrentHashMap<>();
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
-    private final LogLimiter others = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger others = new RateLimitedLogger(RefusalLog.class);
 
-    private final ConnectionLimiter limiter;
+    private final ConnectionQuota quota;
 
-    private RefusalLog(ConnectionLimiter limiter) {
-        this.limiter = limiter;
+    private RefusalLog(ConnectionQuota quota) {
+        this.quota = quota;
     }
 
     /** Gives a server such a log. To be called before the server starts. */
-    static void addTo(Server server, ConnectionLimiter limiter) {
-        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(limiter));
+    static void addTo(Server server, ConnectionQuota quota) {
+        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(quota));
     }
 
     /** Counts and logs a refused request, if its server has such a log. */
@@ -51,7 +46,7 @@ public final class RefusalLog {
         RefusalLog log = of(request);
         if (log != null) {
             log.counts.computeIfAbsent(status, ignored -> new LongAdder()).increment();
-            log.tell(request, status, error);
+            log.warn(request, status, error);
         }
     }
 
@@ -71,7 +66,7 @@ public final class RefusalLog {
     /** How many connections the server of a request has closed because of its limits, by reason. */
     public static Map<String, Long> connections(Request request) {
         RefusalLog log = of(request);
-        return log == null ? Map.of() : log.limiter.refused();
+        return log == null ? Map.of() : log.quota.rejected();
     }
 
     private static @Nullable RefusalLog of(Request request) {
@@ -85,27 +80,20 @@ public final class RefusalLog {
         return VALUE.matcher(expected < 0 ? error : error.substring(expected)).replaceAll("");
     }
 
-    private LogLimiter limiter(String reason) {
-        LogLimiter known = limiters.get(reason);
+    private RateLimitedLogger limiter(String reason) {
+        RateLimitedLogger known = limiters.get(reason);
         if (known != null) {
             return known;
         }
         return limiters.size() >= MAX_REASONS
                 ? others
-                : limiters.computeIfAbsent(reason, ignored -> new LogLimiter(System::nanoTime));
+                : limiters.computeIfAbsent(reason, ignored -> new RateLimitedLogger(RefusalLog.class));
     }
 
-    private void tell(Request request, int status, String error) {
-        long suppressed = limiter(status + " " + reason(error)).acquire();
-        if (suppressed >= 0) {
-            String path = Request.getPathInContext(request);
-            LOG.warn(
-                    "{} {} is refused with {}: {}; {} more since the last such line",
-                    request.getMethod(),
-                    path.length() > SHOWN_CHARS ? path.substring(0, SHOWN_CHARS) + "…" : path,
-                    status,
-                    error,
-                    suppressed);
-        }
+    private void warn(Request request, int status, String error) {
+        String path = Request.getPathInContext(request);
+        String shown = path.length() > SHOWN_CHARS ? path.substring(0, SHOWN_CHARS) + "…" : path;
+        limiter(status + " " + reason(error))
+                .warn("{} {} is refused with {}: {}", request.getMethod(), shown, status, error);
     }
 }

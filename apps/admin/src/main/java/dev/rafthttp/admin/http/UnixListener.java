@@ -1,6 +1,5 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.server.connector.PeerConnectors;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;
@@ -51,7 +50,7 @@ final class UnixListener implements ApiServer.Listener {
     UnixListener(Server jetty, Path socket, HttpConnectionFactory connections) {
         this.socket = socket.toAbsolutePath();
         connector = new UnixDomainServerConnector(jetty, 1, 1, connections);
-        connector.setAcceptQueueSize(PeerConnectors.BACKLOG);
+        connector.setAcceptQueueSize(ApiServer.BACKLOG);
         jetty.addConnector(connector);
     }
 

@@ -5,18 +5,19 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.StrictJson;
-import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A file with one JSON object, which is always replaced as a whole. Not thread-safe. */
+/** A file with one JSON object in a locked directory, which is always replaced as a whole. Not thread-safe. */
 public final class JsonFile {
     /** Thousands of members, or tens of thousands of removed ones. */
     private static final int MAX_BYTES = 1 << 20;
@@ -38,8 +39,13 @@ public final class JsonFile {
             if (!Files.exists(file)) {
                 return Optional.empty();
             }
-            byte[] content = SafeFiles.read(file, MAX_BYTES)
-                    .orElseThrow(() -> new IOException("it has more than " + MAX_BYTES + " bytes"));
+            byte[] content;
+            try (InputStream in = Files.newInputStream(file)) {
+                content = in.readNBytes(MAX_BYTES + 1);
+            }
+            if (content.length > MAX_BYTES) {
+                throw new IOException("it has more than " + MAX_BYTES + " bytes");
+            }
             return Optional.of(
                     understand.apply(StrictJson.parse(ByteBuffer.wrap(content)).getAsJsonObject()));
         } catch (IOException
@@ -73,7 +79,6 @@ public final class JsonFile {
             if (bytes.remaining() > MAX_BYTES) {
                 throw new IOException("it would have " + bytes.remaining() + " bytes, above the limit of " + MAX_BYTES);
             }
-            SafeFiles.createFolder(file.toAbsolutePath().resolveSibling(""));
             try (FileChannel channel = FileChannel.open(
                     temporary,
                     StandardOpenOption.CREATE,
@@ -84,7 +89,8 @@ public final class JsonFile {
                 }
                 channel.force(true);
             }
-            SafeFiles.rename(temporary, file);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+            DirectoryLock.sync(file.toAbsolutePath().resolveSibling(""));
         } catch (IOException e) {
             throw new StateFileException(file, "cannot be written: " + e, e);
         }

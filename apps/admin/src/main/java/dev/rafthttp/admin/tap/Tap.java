@@ -61,13 +61,7 @@ public final class Tap {
     public void saw(Routed message) {
         watch.accept(message);
         if (isTapped) {
-            Passed passed = null;
-            for (TapQueue queue : queues) {
-                if (queue.wants(message)) {
-                    passed = passed == null ? new Passed(message) : passed;
-                    queue.add(passed);
-                }
-            }
+            queues.forEach(queue -> queue.add(message));
         }
     }
 

@@ -4,10 +4,10 @@ import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.support.Messages;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,19 +25,13 @@ final class TapQueue implements PagedResponse.Pages {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long bytes;
 
-    /** How many messages found the queue full. All threads that bring messages count here, each in a place of its own. */
-    private final LongAdder missed = new LongAdder();
-
-    /** How many of them the reader has been told of. */
-    private long told;
-
-    /** Whether the queue was full for the last message. Then a message is only counted, without the lock. */
-    private volatile boolean full;
+    /** How many messages found the queue full since the last one that it took. */
+    private long missed;
 
     private volatile @Nullable PagedResponse reader;
 
     /** A message, and the number of messages that were missed before it. */
-    private record Waiting(Passed passed, long missedBefore) {}
+    private record Waiting(Instant time, Routed message, long missedBefore) {}
 
     TapQueue(TapFilter filter, TapLine line) {
         this.filter = filter;
@@ -49,49 +43,26 @@ final class TapQueue implements PagedResponse.Pages {
         reader = response;
     }
 
-    /** Whether the reader is shown a message. If it has no capacity for one that it asked for, that is counted. */
-    boolean wants(Routed message) {
+    /** Adds a message if the reader has asked for it. */
+    void add(Routed message) {
         if (!filter.shows(message)) {
-            return false;
+            return;
         }
-        if (full) {
-            missed.increment();
-            if (!full) {
-                // A page was made meanwhile, and may not count this message. The next one tells of it.
-                signal();
-            }
-            return false;
-        }
-        return true;
-    }
-
-    void add(Passed passed) {
+        int size = Messages.weight(message.message());
         synchronized (this) {
-            int size = Messages.weight(passed.message());
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
-                full = true;
-                missed.increment();
+                // The next page reports it, and the waiting messages have already asked for that page.
+                missed++;
                 return;
             }
-            waiting.add(new Waiting(passed, newlyMissed()));
+            waiting.add(new Waiting(Instant.now(), message, missed));
+            missed = 0;
             bytes += size;
         }
-        signal();
-    }
-
-    private void signal() {
         PagedResponse response = reader;
         if (response != null) {
             response.signal();
         }
-    }
-
-    /** How many messages were missed since the last call. Guarded by this object's lock. */
-    private long newlyMissed() {
-        long all = missed.sum();
-        long news = all - told;
-        told = all;
-        return news;
     }
 
     @Override
@@ -102,14 +73,13 @@ final class TapQueue implements PagedResponse.Pages {
             page = new ArrayList<>(waiting);
             waiting.clear();
             bytes = 0;
-            // First, so that who misses a message later sees it, and signals.
-            full = false;
-            missedSince = newlyMissed();
+            missedSince = missed;
+            missed = 0;
         }
         StringBuilder lines = new StringBuilder();
         for (Waiting each : page) {
             appendMissed(lines, each.missedBefore());
-            lines.append(each.passed().line(line)).append('\n');
+            lines.append(line.of(each.time(), each.message())).append('\n');
         }
         appendMissed(lines, missedSince);
         return lines.toString().getBytes(StandardCharsets.UTF_8);

@@ -34,7 +34,9 @@ class JsonFileTest {
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
-            new JsonFile(state.resolve("peers.json")).write(new Content("b"));
+            try (DirectoryLock lock = DirectoryLock.take(state, "test")) {
+                new JsonFile(lock.folder().resolve("peers.json")).write(new Content("b"));
+            }
             recording.dump(events);
         }
 

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.Folders;
 import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.admin.state.Folders;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

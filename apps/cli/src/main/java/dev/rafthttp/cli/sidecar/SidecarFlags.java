@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.sidecar;
 
-import dev.rafthttp.admin.config.Folders;
+import dev.rafthttp.admin.state.Folders;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.LimitOptions;

@@ -1,12 +1,11 @@
-package dev.rafthttp.internal.store;
+package dev.rafthttp.admin.state;
 
-import dev.rafthttp.DirectoryInUseException;
-import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -45,7 +44,7 @@ public final class DirectoryLock implements AutoCloseable {
      * @throws IOException if the directory cannot be created or written
      */
     public static DirectoryLock take(Path folder, String holder) throws IOException {
-        SafeFiles.createFolder(folder);
+        create(folder);
         Path real = folder.toRealPath();
         String self = holder + ", process " + ProcessHandle.current().pid();
         String other = HELD.putIfAbsent(real, self);
@@ -57,6 +56,25 @@ public final class DirectoryLock implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             HELD.remove(real);
             throw e;
+        }
+    }
+
+    /** Creates a directory and its missing parents so that they survive a power failure. */
+    private static void create(Path directory) throws IOException {
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            create(parent);
+            Files.createDirectories(directory);
+            sync(parent);
+        }
+    }
+
+    /** Makes the names in a directory durable. Only POSIX systems need this, and allow it. */
+    static void sync(Path directory) throws IOException {
+        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            try (FileChannel opened = FileChannel.open(directory)) {
+                opened.force(true);
+            }
         }
     }
 

@@ -1,6 +1,5 @@
-package dev.rafthttp;
+package dev.rafthttp.admin.state;
 
-import dev.rafthttp.internal.store.DirectoryLock;
 import java.io.IOException;
 import java.nio.file.Path;
 

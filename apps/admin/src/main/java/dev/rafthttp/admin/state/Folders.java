@@ -1,7 +1,6 @@
-package dev.rafthttp.admin.config;
+package dev.rafthttp.admin.state;
 
-import dev.rafthttp.DirectoryInUseException;
-import dev.rafthttp.internal.store.DirectoryLock;
+import dev.rafthttp.admin.config.CannotRunException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,8 @@
-package dev.rafthttp.internal.store;
+package dev.rafthttp.admin.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.rafthttp.DirectoryInUseException;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
