@@ -19,28 +19,28 @@ final class NodeFixture implements AutoCloseable {
     private static final Duration GRACE = Duration.ofMillis(100);
 
     private final SidecarOptions options;
-    private final Duration patience;
+    private final Duration timeout;
     private final int entries;
     private final NodeRequests requests = new NodeRequests();
-    private final SimulatedRaft raft;
+    private final SimulatedCluster cluster;
     private final Path folder;
     private int runs;
     private Sidecar sidecar;
 
     /**
-     * @param patience how long the node may take for whatever it must do
+     * @param timeout how long the node may take for whatever it must do
      * @param entries after how many entries the node's log has lost its beginning
      */
-    NodeFixture(SidecarOptions options, Duration patience, int entries) {
+    NodeFixture(SidecarOptions options, Duration timeout, int entries) {
         this.options = options;
-        this.patience = patience;
+        this.timeout = timeout;
         this.entries = entries;
         try {
             folder = Files.createTempDirectory("rafthttp-verify-node");
         } catch (IOException e) {
             throw new CannotRunException("there is no directory for the sidecar: " + e, e);
         }
-        raft = new SimulatedRaft(options);
+        cluster = new SimulatedCluster(options);
         sidecar = next();
     }
 
@@ -51,7 +51,7 @@ final class NodeFixture implements AutoCloseable {
 
     /** @throws CannotRunException if a URL cannot be bound */
     void start() {
-        raft.start();
+        cluster.start();
         sidecar.start();
     }
 
@@ -65,8 +65,8 @@ final class NodeFixture implements AutoCloseable {
         sidecar.start();
     }
 
-    Duration patience() {
-        return patience;
+    Duration timeout() {
+        return timeout;
     }
 
     int entries() {
@@ -77,8 +77,8 @@ final class NodeFixture implements AutoCloseable {
         return requests;
     }
 
-    SimulatedRaft raft() {
-        return raft;
+    SimulatedCluster cluster() {
+        return cluster;
     }
 
     /** How many messages the sidecar has handed to the node since its last start. */
@@ -90,7 +90,7 @@ final class NodeFixture implements AutoCloseable {
     public void close() {
         requests.cut();
         sidecar.kill();
-        raft.close();
+        cluster.close();
         delete();
     }
 

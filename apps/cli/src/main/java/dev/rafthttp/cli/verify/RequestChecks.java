@@ -15,13 +15,13 @@ final class RequestChecks {
 
     static Verdict identity(NodeFixture fixture) {
         return fixture.requests().isKnownBeforeSending()
-                ? Verdict.right("It asked for the member and the cluster of the sidecar before it sent a message.")
-                : Verdict.wrong("It sent messages, and had not asked for " + Kind.STATUS + " before.");
+                ? Verdict.passed("It asked for the member and the cluster of the sidecar before it sent a message.")
+                : Verdict.failed("It sent messages, and had not asked for " + Kind.STATUS + " before.");
     }
 
     static Verdict reconnect(NodeFixture fixture) throws InterruptedException {
-        if (!fixture.raft().lead(fixture.patience())) {
-            return Verdict.notSeen(RaftChecks.NO_RESPONSE);
+        if (!fixture.cluster().lead(fixture.timeout())) {
+            return Verdict.skipped(RaftChecks.NO_RESPONSE);
         }
         NodeRequests requests = fixture.requests();
         List<Kind> broken = new ArrayList<>();
@@ -29,20 +29,20 @@ final class RequestChecks {
             if (requests.isOpen(kind)) {
                 int before = requests.count(kind);
                 requests.cut(kind);
-                if (!requests.await(fixture.patience(), () -> requests.count(kind) > before)) {
-                    return Verdict.wrong(
+                if (!requests.await(fixture.timeout(), () -> requests.count(kind) > before)) {
+                    return Verdict.failed(
                             "The connection of its " + kind + " broke, and it did not make that request again.");
                 }
                 broken.add(kind);
             }
         }
         if (broken.isEmpty()) {
-            return Verdict.notSeen("It has no long request whose connection could break.");
+            return Verdict.skipped("It has no long request whose connection could break.");
         }
-        return fixture.raft().lead(fixture.patience())
-                ? Verdict.right("The connections of these requests broke, and it made them again: "
+        return fixture.cluster().lead(fixture.timeout())
+                ? Verdict.passed("The connections of these requests broke, and it made them again: "
                         + broken.stream().map(Kind::toString).collect(Collectors.joining(", ")) + ".")
-                : Verdict.wrong(
+                : Verdict.failed(
                         "Its connections broke. It made its requests again, but has not responded to its leader since.");
     }
 
@@ -50,35 +50,35 @@ final class RequestChecks {
         NodeRequests requests = fixture.requests();
         int before = requests.count(Kind.PEERS);
         if (before == 0) {
-            return Verdict.notSeen("It sets no peers. So its sidecar must have all of them in its options.");
+            return Verdict.skipped("It sets no peers. So its sidecar must have all of them in its options.");
         }
         fixture.restart();
-        return requests.await(fixture.patience(), () -> requests.count(Kind.PEERS) > before)
-                ? Verdict.right("The sidecar was started again, and it set its peers again.")
-                : Verdict.wrong("It had set its peers. The sidecar was started again, and it did not set them again.");
+        return requests.await(fixture.timeout(), () -> requests.count(Kind.PEERS) > before)
+                ? Verdict.passed("The sidecar was started again, and it set its peers again.")
+                : Verdict.failed("It had set its peers. The sidecar was started again, and it did not set them again.");
     }
 
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
-        SimulatedRaft raft = fixture.raft();
+        SimulatedCluster cluster = fixture.cluster();
         // As the leader it sends heartbeats all the time, so that its silence means something.
         boolean isLeading =
-                raft.lead(fixture.patience()) && raft.follow(SimulatedRaft.Follower.GOOD, fixture.patience());
+                cluster.lead(fixture.timeout()) && cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout());
         long start = System.nanoTime();
-        if (!isLeading && !raft.await(fixture.patience(), () -> raft.lastNanos() > start)) {
-            return Verdict.notSeen("It sent nothing before its member was removed.");
+        if (!isLeading && !cluster.await(fixture.timeout(), () -> cluster.lastNanos() > start)) {
+            return Verdict.skipped("It sent nothing before its member was removed.");
         }
-        raft.first().removeNode();
+        cluster.first().removeNode();
         // A node that only falls silent may do so at any time.
         boolean isGone =
-                raft.await(fixture.patience(), () -> !fixture.requests().isOpen() && isSilent(fixture));
+                cluster.await(fixture.timeout(), () -> !fixture.requests().isOpen() && isSilent(fixture));
         return isGone || isSilent(fixture)
-                ? Verdict.right("Its member was removed from the cluster, and it sent nothing more.")
-                : Verdict.wrong("Its member was removed from the cluster, which " + Kind.EVENTS
+                ? Verdict.passed("Its member was removed from the cluster, and it sent nothing more.")
+                : Verdict.failed("Its member was removed from the cluster, which " + Kind.EVENTS
                         + " tells. It went on sending messages.");
     }
 
     private static boolean isSilent(NodeFixture fixture) {
-        long last = Math.max(fixture.raft().lastNanos(), fixture.requests().lastNanos());
+        long last = Math.max(fixture.cluster().lastNanos(), fixture.requests().lastNanos());
         return System.nanoTime() - last > SILENCE.toNanos();
     }
 }

@@ -9,25 +9,25 @@ import java.util.Locale;
  */
 record Verdict(Kind kind, String seen) {
     enum Kind {
-        RIGHT,
-        WRONG,
-        NOT_SEEN;
+        PASSED,
+        FAILED,
+        SKIPPED;
 
         @Override
         public String toString() {
-            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    static Verdict right(String seen) {
-        return new Verdict(Kind.RIGHT, seen);
+    static Verdict passed(String seen) {
+        return new Verdict(Kind.PASSED, seen);
     }
 
-    static Verdict wrong(String seen) {
-        return new Verdict(Kind.WRONG, seen);
+    static Verdict failed(String seen) {
+        return new Verdict(Kind.FAILED, seen);
     }
 
-    static Verdict notSeen(String why) {
-        return new Verdict(Kind.NOT_SEEN, why);
+    static Verdict skipped(String why) {
+        return new Verdict(Kind.SKIPPED, why);
     }
 }

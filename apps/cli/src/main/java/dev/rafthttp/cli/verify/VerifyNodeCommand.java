@@ -199,7 +199,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
                     + " the sidecar that it uses?");
         }
         waiting("", "the node to ask its silent peers for votes");
-        if (!fixture.raft().fallSilent(UNTIL_THE_NODE_COMES)) {
+        if (!fixture.cluster().fallSilent(UNTIL_THE_NODE_COMES)) {
             throw new CannotRunException("the node has not asked its peers for votes" + within
                     + ": is it a voter, and does it have the same member IDs as this command?");
         }
@@ -213,13 +213,13 @@ public final class VerifyNodeCommand implements Callable<Integer> {
             Verdict verdict = rule.tryOn(fixture);
             counts.merge(verdict.kind(), 1, Integer::sum);
             out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.seen());
-            if (verdict.kind() == Kind.WRONG) {
+            if (verdict.kind() == Kind.FAILED) {
                 out.printf("%-21s  Rule: %s%n%-21s  See %s%n", "", rule.text(), "", rule.page());
             }
         }
-        int right = counts.getOrDefault(Kind.RIGHT, 0);
-        int wrong = counts.getOrDefault(Kind.WRONG, 0);
-        out.println(right + " right, " + wrong + " wrong, " + counts.getOrDefault(Kind.NOT_SEEN, 0) + " not seen");
-        return wrong == 0 && right > 0 ? 0 : 1;
+        int passed = counts.getOrDefault(Kind.PASSED, 0);
+        int failed = counts.getOrDefault(Kind.FAILED, 0);
+        out.println(passed + " passed, " + failed + " failed, " + counts.getOrDefault(Kind.SKIPPED, 0) + " skipped");
+        return failed == 0 && passed > 0 ? 0 : 1;
     }
 }

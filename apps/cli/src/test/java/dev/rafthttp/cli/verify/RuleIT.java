@@ -52,7 +52,7 @@ class RuleIT {
                 Map<Rule, Verdict> verdicts = run.getValue().get();
                 assertThat(verdicts.entrySet())
                         .as("a node that breaks %s: %s", run.getKey(), verdicts)
-                        .filteredOn(each -> each.getValue().kind() == Kind.WRONG)
+                        .filteredOn(each -> each.getValue().kind() == Kind.FAILED)
                         .extracting(Map.Entry::getKey)
                         .containsExactly(run.getKey());
             }
@@ -77,7 +77,7 @@ class RuleIT {
             fixture.start();
             ChildProcess node = start(program, broken, urls);
             try (node) {
-                assertThat(fixture.raft().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
+                assertThat(fixture.cluster().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
                 for (Rule rule : Rule.values()) {
                     verdicts.put(rule, rule.tryOn(fixture));
                 }

@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.cli.simulation.SimulatedPeer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.List;
@@ -12,19 +13,21 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** A follower in the place of an etcd member. Subclasses carry its messages. */
 public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
-    private final Follower follower;
+    private final SimulatedPeer follower;
+    private final Set<MessageType> taken = ConcurrentHashMap.newKeySet();
     private final PutStore store = new PutStore();
     private final Queue<RemovedMemberException> removals = new ConcurrentLinkedQueue<>();
     private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
 
     FollowerMember(MemberId id) {
         this.id = id;
-        follower = new Follower(id.value(), store::apply);
+        follower = new SimulatedPeer(id.value(), store::apply);
     }
 
     /** Begins to take messages. When this returns, its peers can reach it. */
@@ -57,7 +60,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
 
     /** The types of all messages that it has taken. */
     public Set<MessageType> taken() {
-        return follower.taken();
+        return Set.copyOf(taken);
     }
 
     /** The keys and values of all puts that are committed, as far as this member knows, since the last snapshot. */
@@ -98,6 +101,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
                 takeSnapshotData(message);
                 store.clear();
             }
+            taken.add(message.getType());
             follower.step(message).ifPresent(this::send);
         } catch (RuntimeException e) {
             failures.add(e);

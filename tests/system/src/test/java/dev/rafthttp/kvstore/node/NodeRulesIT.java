@@ -58,10 +58,10 @@ class NodeRulesIT {
                     .contains(
                             "for the node to ask its silent peers for votes",
                             "waiting   order",
-                            "right     order",
-                            "right     reconnect",
-                            "right     removal",
-                            ", 0 wrong,");
+                            "passed    order",
+                            "passed    reconnect",
+                            "passed    removal",
+                            ", 0 failed,");
         }
     }
 

@@ -88,7 +88,7 @@ abstract class RaftStoreChecks {
 
         assertThat(report)
                 .contains(
-                        "right     order", "right     reconnect", "right     peers", "right     removal", ", 0 wrong,");
+                        "passed    order", "passed    reconnect", "passed    peers", "passed    removal", ", 0 failed,");
         assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
     }
 

@@ -1,10 +1,10 @@
-package dev.rafthttp.interop.follower;
+package dev.rafthttp.cli.simulation;
 
 import dev.rafthttp.raftpb.Entry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The entries of a follower since its last snapshot, in memory, and how far they are committed. Belongs to its follower. */
+/** The entries of a simulated peer since its last snapshot, and how far they are committed. Not thread-safe. */
 final class RaftLog {
     private final List<Entry> entries = new ArrayList<>();
     private long committed;
@@ -16,6 +16,10 @@ final class RaftLog {
 
     long lastIndex() {
         return snapshotIndex + entries.size();
+    }
+
+    long lastTerm() {
+        return termAt(lastIndex());
     }
 
     long committed() {
@@ -36,24 +40,21 @@ final class RaftLog {
         return Math.toIntExact(index - snapshotIndex - 1);
     }
 
-    /** Takes a snapshot in place of all entries, unless it is older than what is committed. */
-    void restore(long index, long term) {
-        if (index > committed) {
-            entries.clear();
-            snapshotIndex = index;
-            snapshotTerm = term;
-            committed = index;
-        }
+    /** Replaces all entries with a snapshot. */
+    void reset(long index, long term) {
+        entries.clear();
+        snapshotIndex = index;
+        snapshotTerm = term;
+        committed = index;
     }
 
     boolean has(long index, long term) {
         return index <= lastIndex() && termAt(index) == term;
     }
 
-    /** Whether a log that ends like this holds all that this one holds; Raft's condition of a vote. */
-    boolean isOutdoneBy(long index, long term) {
-        long lastTerm = termAt(lastIndex());
-        return term > lastTerm || term == lastTerm && index >= lastIndex();
+    /** Whether a log with this last entry is at least as up to date as this one: Raft's condition for a vote. */
+    boolean isUpToDate(long index, long term) {
+        return term > lastTerm() || (term == lastTerm() && index >= lastIndex());
     }
 
     /**

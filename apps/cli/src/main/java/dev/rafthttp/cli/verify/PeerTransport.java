@@ -20,9 +20,8 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** A peer of the node: a real transport, whose Raft is a script. Any thread. */
-final class SimulatedPeer implements RaftCallback, AutoCloseable {
-
+/** The real transport between one simulated peer and the node. Thread-safe. */
+final class PeerTransport implements RaftCallback, AutoCloseable {
     private static final Duration AFTER_REFUSAL = Duration.ofSeconds(1);
 
     private final MemberId id;
@@ -34,11 +33,11 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
     /** What the peer does with the node's messages. */
     interface Script {
         /** Takes a message, as {@link RaftCallback#process} does. */
-        CompletionStage<Void> take(SimulatedPeer at, Message message);
+        CompletionStage<Void> take(PeerTransport at, Message message);
     }
 
     /** @param options those of the node's sidecar */
-    SimulatedPeer(NodePeer peer, SidecarOptions options, Script script) {
+    PeerTransport(NodePeer peer, SidecarOptions options, Script script) {
         this.id = peer.id();
         this.node = options.member();
         this.script = script;
@@ -68,13 +67,17 @@ final class SimulatedPeer implements RaftCallback, AutoCloseable {
         }
     }
 
-    /** Sends the node a message in this peer's name. */
-    void send(Message.Builder message) {
-        transport.send(message.setFrom(id.value()).setTo(node.value()).build());
+    MemberId id() {
+        return id;
+    }
+
+    /** Sends the node a message, or drops it. */
+    void send(Message message) {
+        transport.send(message);
     }
 
     /** How many messages to the node may have come out of order, or not at all: they were posted, or their stream broke. */
-    long strays() {
+    long irregularMessages() {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().entrySet().stream())
                 .mapToLong(lane -> lane.getValue().inDoubt()

@@ -1,0 +1,253 @@
+package dev.rafthttp.cli.simulation;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A simulated Raft member. It follows and votes as etcd's {@code raft.Step} does, and leads only when told to, with
+ * empty entries. It has no timers and does no I/O: the caller sends the messages that its methods return. It also
+ * understands MicroRaft's heartbeats, which have a log position. All state is in memory. Thread-safe.
+ */
+public final class SimulatedPeer {
+    private final long id;
+    private final Consumer<Entry> committed;
+    private final RaftLog log = new RaftLog();
+    private long term;
+    private long vote;
+    private long leader;
+    private int acknowledged;
+    private long readIndex;
+    private int responses;
+    private int rejections;
+
+    /** @param committed receives every committed entry, in order */
+    public SimulatedPeer(long id, Consumer<Entry> committed) {
+        this.id = id;
+        this.committed = committed;
+    }
+
+    /** Processes a message, and returns the response, if there is one. */
+    public synchronized Optional<Message> step(Message m) {
+        boolean isCandidacy = m.getType() == MessageType.MsgVote || m.getType() == MessageType.MsgPreVote;
+        if (m.getTerm() > term && m.getType() != MessageType.MsgPreVote) {
+            term = m.getTerm();
+            vote = 0;
+            leader = 0;
+        } else if (m.getTerm() < term) {
+            return rejectStaleTerm(m);
+        }
+        if (m.getType() == MessageType.MsgAppResp || m.getType() == MessageType.MsgHeartbeatResp) {
+            onResponse(m);
+            return Optional.empty();
+        }
+        if (!isCandidacy) {
+            leader = m.getFrom();
+        }
+        return switch (m.getType()) {
+            case MsgApp -> Optional.of(onAppend(m));
+            case MsgHeartbeat -> Optional.of(m.getIndex() == 0 ? onHeartbeat(m) : onAppend(m));
+            case MsgVote, MsgPreVote -> Optional.of(onVote(m));
+            case MsgSnap -> Optional.of(onSnapshot(m));
+            case MsgReadIndexResp -> {
+                readIndex = m.getIndex();
+                yield Optional.empty();
+            }
+            default -> Optional.empty();
+        };
+    }
+
+    /** A deposed leader learns the term from a response, and a candidate of an old term is rejected. */
+    private Optional<Message> rejectStaleTerm(Message m) {
+        return switch (m.getType()) {
+            case MsgApp, MsgHeartbeat ->
+                Optional.of(respond(m, MessageType.MsgAppResp).build());
+            case MsgPreVote ->
+                Optional.of(
+                        respond(m, MessageType.MsgPreVoteResp).setReject(true).build());
+            default -> Optional.empty();
+        };
+    }
+
+    private Message onAppend(Message m) {
+        Message.Builder response = respond(m, MessageType.MsgAppResp).setContext(m.getContext());
+        if (m.getIndex() < log.committed()) {
+            return response.setIndex(log.committed()).build();
+        }
+        if (!log.has(m.getIndex(), m.getLogTerm())) {
+            // WIRE: etcd's Raft expects the rejected index, and the follower's last as the hint. After a heartbeat,
+            // MicroRaft expects the follower's next index, and the rejected entry as the hint.
+            boolean isHeartbeat = m.getType() == MessageType.MsgHeartbeat;
+            return response.setReject(true)
+                    .setIndex(isHeartbeat ? log.lastIndex() + 1 : m.getIndex())
+                    .setRejectHint(isHeartbeat ? m.getIndex() + 1 : log.lastIndex())
+                    .build();
+        }
+        log.append(m.getEntriesList());
+        long matched = m.getIndex() + m.getEntriesCount();
+        commit(Math.min(m.getCommit(), matched));
+        acknowledged += m.getEntriesCount();
+        return response.setIndex(matched).build();
+    }
+
+    private Message onSnapshot(Message m) {
+        SnapshotMetadata snapshot = m.getSnapshot().getMetadata();
+        if (snapshot.getIndex() > log.committed()) {
+            log.reset(snapshot.getIndex(), snapshot.getTerm());
+        }
+        return respond(m, MessageType.MsgAppResp).setIndex(log.committed()).build();
+    }
+
+    private Message onHeartbeat(Message m) {
+        // The leader sends no commit index beyond what this member has acknowledged.
+        commit(m.getCommit());
+        return respond(m, MessageType.MsgHeartbeatResp)
+                .setContext(m.getContext())
+                .build();
+    }
+
+    private Message onVote(Message m) {
+        boolean isPre = m.getType() == MessageType.MsgPreVote;
+        boolean isFree = vote == m.getFrom() || (vote == 0 && leader == 0) || (isPre && m.getTerm() > term);
+        boolean granted = isFree && log.isUpToDate(m.getIndex(), m.getLogTerm());
+        if (granted && !isPre) {
+            vote = m.getFrom();
+        }
+        return respond(m, isPre ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp)
+                .setTerm(granted ? m.getTerm() : term)
+                .setReject(!granted)
+                .build();
+    }
+
+    /** A leader's log holds only what its follower has acknowledged. */
+    private void onResponse(Message m) {
+        if (leader != id) {
+            return;
+        }
+        responses++;
+        if (m.getReject()) {
+            rejections++;
+        } else if (m.getType() == MessageType.MsgAppResp && m.getIndex() > log.lastIndex()) {
+            log.reset(m.getIndex(), term);
+        }
+    }
+
+    private void commit(long index) {
+        log.commit(index).forEach(committed);
+    }
+
+    private Message.Builder respond(Message m, MessageType type) {
+        return message(type, m.getFrom());
+    }
+
+    private Message.Builder message(MessageType type, long to) {
+        return Message.newBuilder().setType(type).setFrom(id).setTo(to).setTerm(term);
+    }
+
+    /** Replaces the log with a snapshot that ends at this entry, or with nothing if the index is 0. */
+    public synchronized void resetLog(long lastIndex, long lastTerm) {
+        log.reset(lastIndex, lastTerm);
+    }
+
+    /** Does the same only if that is not behind the log: a way to join a cluster without replicating its history. */
+    public synchronized void catchUp(long lastIndex, long lastTerm) {
+        if (log.isUpToDate(lastIndex, lastTerm)) {
+            log.reset(lastIndex, lastTerm);
+        }
+    }
+
+    /** Becomes the leader of a term, without an election. A leader has one follower. */
+    public synchronized void lead(long newTerm) {
+        term = newTerm;
+        vote = id;
+        leader = id;
+        responses = 0;
+        rejections = 0;
+    }
+
+    /** The leader's heartbeat. */
+    public synchronized Message heartbeat(long to) {
+        return fromLeader(MessageType.MsgHeartbeat, to, log.lastIndex()).build();
+    }
+
+    /** The leader's MsgApp with {@code count} empty entries after the index, which may be unacknowledged so far. */
+    public synchronized Message append(long to, long after, int count) {
+        Message.Builder append = fromLeader(MessageType.MsgApp, to, after);
+        for (int i = 1; i <= count; i++) {
+            append.addEntries(Entry.newBuilder().setTerm(term).setIndex(after + i));
+        }
+        return append.build();
+    }
+
+    /** The leader's request that its follower start an election at once. */
+    public synchronized Message transferLeadership(long to) {
+        return fromLeader(MessageType.MsgTimeoutNow, to, log.lastIndex()).build();
+    }
+
+    private Message.Builder fromLeader(MessageType type, long to, long index) {
+        return message(type, to)
+                .setIndex(index)
+                .setLogTerm(index > log.lastIndex() ? term : log.termAt(index))
+                .setCommit(log.lastTerm() == term ? log.lastIndex() : 0);
+    }
+
+    /** The number of responses that it has received since {@link #lead}. */
+    public synchronized int responses() {
+        return responses;
+    }
+
+    /** The number of those that were rejections. */
+    public synchronized int rejections() {
+        return rejections;
+    }
+
+    /** The index of the last entry of the log. */
+    public synchronized long lastIndex() {
+        return log.lastIndex();
+    }
+
+    /** The term of the last entry of the log. */
+    public synchronized long lastTerm() {
+        return log.lastTerm();
+    }
+
+    /** A request of this member to the leader, with what it is about. Such requests have no term. */
+    public synchronized Message toLeader(MessageType type, ByteString data) {
+        return Message.newBuilder()
+                .setType(type)
+                .setFrom(id)
+                .setTo(leader)
+                .addEntries(Entry.newBuilder().setData(data))
+                .build();
+    }
+
+    /** The index in the last response to a MsgReadIndex; 0 before the first. */
+    public synchronized long readIndex() {
+        return readIndex;
+    }
+
+    /** Who leads, as far as it knows; 0 if nobody. */
+    public synchronized long leader() {
+        return leader;
+    }
+
+    /** The commit index. */
+    public synchronized long committed() {
+        return log.committed();
+    }
+
+    /** How many entries it has acknowledged, repeated ones included. */
+    public synchronized int acknowledged() {
+        return acknowledged;
+    }
+
+    @Override
+    public synchronized String toString() {
+        return "peer %x with leader %x in term %d, %d entries, %d committed"
+                .formatted(id, leader, term, log.lastIndex(), log.committed());
+    }
+}
