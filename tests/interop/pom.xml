@@ -83,19 +83,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <!-- The class path of .ci/etcd-matrix. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>class-path</id>
-            <configuration>
-              <includeScope>test</includeScope>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -5,32 +5,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Which cluster one cell of {@link Matrix} has, and what happens to it.
+ * One cluster of {@link VersionMatrixIT}, and what happens to it.
  *
  * @param versions of etcd: one, two neighbours, or all; oldest first
  */
 record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
     private static final List<Topology.Form> FORMS = List.of(Topology.Form.ONE_RELAY, Topology.Form.RELAY_EACH);
 
-    /** What happens in a cell. */
+    /** What happens to a cluster. */
     enum Kind {
         /** Faults, changes of members, leases, a large snapshot. With two versions, one member has the newer one. */
-        FAULTS("Faults and changes"),
+        FAULTS,
         /** All members go from each version to the next, one by one, and back by one version. */
-        UPGRADE("Upgrade and downgrade");
-
-        private final String title;
-
-        Kind(String title) {
-            this.title = title;
-        }
-
-        String title() {
-            return title;
-        }
+        UPGRADE
     }
 
-    /** All cells for these versions, which are in order, oldest first. */
+    /** All clusters for these versions, which are in order, oldest first. */
     static List<MatrixPlan> all(List<String> versions) {
         List<MatrixPlan> all = new ArrayList<>();
         for (Topology.Form form : FORMS) {
@@ -47,20 +37,9 @@ record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
     }
 
     /** {@code faults/alone/3.5.30+3.6.16}, or {@code upgrade/beside}. */
-    String name() {
-        String name = kind.name().toLowerCase(Locale.ROOT) + "/" + place();
+    @Override
+    public String toString() {
+        String name = kind.name().toLowerCase(Locale.ROOT) + (form == Topology.Form.ONE_RELAY ? "/alone" : "/beside");
         return kind == Kind.UPGRADE ? name : name + "/" + String.join("+", versions);
-    }
-
-    /** Where the relays stand, as docs/guides/relay.md calls it. */
-    String place() {
-        return form == Topology.Form.ONE_RELAY ? "alone" : "beside";
-    }
-
-    /** The versions for a reader. */
-    String clusters() {
-        return kind == Kind.UPGRADE
-                ? String.join(" → ", versions) + " → " + versions.get(versions.size() - 2)
-                : String.join(" and ", versions);
     }
 }

@@ -20,11 +20,6 @@ final class MemoryFolder implements TempDirFactory {
 
     @Override
     public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
-        return create();
-    }
-
-    /** Makes one that its caller deletes. */
-    static Path create() throws IOException {
         boolean isEnough = Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() >= NEEDED_BYTES;
         return isEnough
                 ? Files.createTempDirectory(MEMORY, "rafthttp-interop-")

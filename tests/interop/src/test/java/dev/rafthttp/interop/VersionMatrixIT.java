@@ -16,16 +16,24 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One cluster behind relays, and all that its members go through in {@link Matrix}. Writers, and clients whose history is
- * checked, go on all the time.
+ * Relays with each version of etcd, with each two consecutive versions, and during upgrades. {@code
+ * -Detcd.clusters=REGEX} selects clusters by name. Writers, and clients whose history is checked, run throughout.
  */
-final class MatrixCell {
-    private static final Logger LOG = LoggerFactory.getLogger(MatrixCell.class);
+@Tag("etcd-versions")
+class VersionMatrixIT {
+    private static final Logger LOG = LoggerFactory.getLogger(VersionMatrixIT.class);
     private static final Duration PATIENCE = Duration.ofSeconds(120);
 
     /** More than a leader keeps for a follower that is behind. */
@@ -45,54 +53,30 @@ final class MatrixCell {
     /** With fewer completed operations, the verdict on a history would mean little. */
     private static final int ENOUGH_OPERATIONS = 500;
 
-    private final MatrixPlan plan;
-    private final List<EtcdRelease> releases;
-    private final List<String> steps = new ArrayList<>();
     private final AcknowledgedWrites written = new AcknowledgedWrites();
-    private int operations;
     private int loads;
+    private List<EtcdRelease> releases;
+
+    @AutoClose
     private EtcdCluster cluster;
 
-    /**
-     * What came of a cell.
-     *
-     * @param steps what its cluster went through
-     * @param puts that were acknowledged, and kept
-     * @param operations that were completed, and checked
-     * @param failure why it failed; empty if it did not
-     */
-    record Result(String date, List<String> steps, int puts, int operations, String failure) {}
+    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
 
-    /** @param releases those of the plan's versions */
-    MatrixCell(MatrixPlan plan, List<EtcdRelease> releases) {
-        this.plan = plan;
-        this.releases = releases.stream()
-                .map(release -> release.withCorruptionChecks(CORRUPTION_CHECKS))
+    static Stream<MatrixPlan> plans() {
+        Pattern selected = Pattern.compile(System.getProperty("etcd.clusters", ""));
+        return MatrixPlan.all(EtcdRelease.versions()).stream()
+                .filter(plan -> selected.matcher(plan.toString()).find());
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("plans")
+    void shouldStayLinearizableAndLoseNoWrite(MatrixPlan plan) {
+        releases = plan.versions().stream()
+                .map(version -> EtcdRelease.of(version).withCorruptionChecks(CORRUPTION_CHECKS))
                 .toList();
-    }
-
-    Result run(String date, Path folder) {
-        String failure = "";
-        try {
-            cluster = EtcdCluster.start(releases.get(0), plan.form(), Folders.made(folder), SNAPSHOTS);
-            runWithin(folder);
-        } catch (AssertionError | RuntimeException e) {
-            LOG.error("{} failed after {}", plan.name(), steps, e);
-            // Without the folder, which nobody else has.
-            failure = String.valueOf(e.getMessage())
-                    .replace(folder.toString(), "its directory")
-                    .lines()
-                    .limit(3)
-                    .collect(Collectors.joining(" "));
-        } finally {
-            if (cluster != null) {
-                cluster.close();
-            }
-        }
-        return new Result(date, List.copyOf(steps), written.size(), operations, failure);
-    }
-
-    private void runWithin(Path folder) {
+        cluster = EtcdCluster.start(releases.get(0), plan.form(), folder, SNAPSHOTS);
+        int operations;
         try (History history = History.start(cluster, "history")) {
             if (plan.kind() == MatrixPlan.Kind.UPGRADE) {
                 upgrade();
@@ -128,8 +112,7 @@ final class MatrixCell {
     }
 
     private void step(String what) {
-        LOG.info("{}: {}", plan.name(), what);
-        steps.add(what);
+        LOG.info("passed: {}", what);
     }
 
     private WriteLoad load() {
