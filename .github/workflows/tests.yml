@@ -35,7 +35,7 @@ jobs:
           PART: ${{ inputs.part }}
         run: |
           git config --global safe.directory "$PWD"
-          .ci/run ${PART:+full "$PART"}
+          .ci/run ${PART:+full --long "$PART"}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

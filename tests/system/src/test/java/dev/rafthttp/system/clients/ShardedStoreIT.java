@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.reflect.TypeToken;
 import dev.rafthttp.system.Loopback;
 import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.Soak;
 import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.IOException;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ShardedStoreIT {
     private static final int GROUPS = 1_000;
-    private static final Duration IDLE = Duration.ofMinutes(5);
+    private static final Duration IDLE = Soak.of(Duration.ofMinutes(5));
     private static final int CLIENTS = 48;
     private static final int WRITES_PER_PHASE = 200;
 

@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Soak;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -38,12 +39,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** The memory of two sidecars and a relay between them, as the launcher starts them, under the load of a small cluster. */
 @Tag("service")
 class ResidentMemoryIT {
-    private static final int MESSAGES_PER_SECOND = 300;
-    private static final int MINUTES = 10;
+    /** 300 per second for ten minutes. A shorter soak sends them faster, and so finds the same leaks. */
+    private static final int MESSAGES = 180_000;
+
+    private static final Duration DURATION = Soak.of(Duration.ofMinutes(10));
+    private static final int SAMPLES = 10;
     private static final ByteString DATA = ByteString.copyFrom(new byte[1_500]);
     private static final int MAX_MIB = 150;
 
-    /** From the first half to the last minutes. A leak of 200 bytes per message would be more. */
+    /** From the first half to the last samples. A leak of 200 bytes per message would be more. */
     private static final int MAX_GROWTH_MIB = 10;
 
     private final List<URI> urls = Stream.generate(FreeUrls::next).limit(7).toList();
@@ -62,8 +66,8 @@ class ResidentMemoryIT {
     }
 
     @Test
-    @Timeout(value = 2 * MINUTES, unit = TimeUnit.MINUTES)
-    void shouldStaySmallAndFlatWhenMessagesPassForTenMinutes() throws Exception {
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void shouldStaySmallAndFlatUnderSteadyLoad() throws Exception {
         Path home = Distribution.unpack(folder);
         start(
                 home,
@@ -93,11 +97,11 @@ class ResidentMemoryIT {
             ScheduledFuture<?> load = timer.scheduleAtFixedRate(
                     () -> leader.send(append(sent.incrementAndGet())),
                     0,
-                    1_000_000 / MESSAGES_PER_SECOND,
-                    TimeUnit.MICROSECONDS);
-            for (long minute = 1; minute <= MINUTES; minute++) {
-                long messages = minute * 60 * MESSAGES_PER_SECOND;
-                await().atMost(Duration.ofMinutes(3)).until(() -> received.get() >= messages);
+                    DURATION.toNanos() / MESSAGES,
+                    TimeUnit.NANOSECONDS);
+            for (long sample = 1; sample <= SAMPLES; sample++) {
+                long messages = sample * MESSAGES / SAMPLES;
+                await().atMost(DURATION.plusMinutes(2)).until(() -> received.get() >= messages);
                 for (String name : processes.keySet()) {
                     mib.computeIfAbsent(name, any -> new ArrayList<>()).add(mib(name, "VmRSS"));
                 }
@@ -108,10 +112,10 @@ class ResidentMemoryIT {
         for (String name : processes.keySet()) {
             List<Long> each = mib.get(name);
             long peak = mib(name, "VmHWM");
-            System.out.println(name + ": at most " + peak + " MiB, and after each minute " + each);
+            System.out.println(name + ": at most " + peak + " MiB, samples " + each);
             assertThat(peak).as("the peak of %s, in MiB", name).isLessThanOrEqualTo(MAX_MIB);
             // The JIT compiler takes some MiB for seconds, so single samples say little.
-            assertThat(Collections.min(each.subList(7, MINUTES)) - Collections.max(each.subList(2, 5)))
+            assertThat(Collections.min(each.subList(7, SAMPLES)) - Collections.max(each.subList(2, 5)))
                     .as("the growth of %s: %s", name, each)
                     .isLessThanOrEqualTo(MAX_GROWTH_MIB);
         }

@@ -1,0 +1,17 @@
+package dev.rafthttp.testkit;
+
+import java.time.Duration;
+
+/** Scales the duration of soak tests by {@code -Dsoak.percent}, which is 100 by default. */
+public final class Soak {
+    private Soak() {}
+
+    /** How long a soak with this nominal duration runs. */
+    public static Duration of(Duration nominal) {
+        int percent = Integer.parseInt(System.getProperty("soak.percent", "100"));
+        if (percent < 1) {
+            throw new IllegalArgumentException("soak.percent is " + percent + ", expected at least 1");
+        }
+        return nominal.multipliedBy(percent).dividedBy(100);
+    }
+}
