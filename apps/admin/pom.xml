@@ -61,11 +61,6 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <!-- The dashboard's charts. -->
       <groupId>org.webjars.npm</groupId>
       <artifactId>uplot</artifactId>
