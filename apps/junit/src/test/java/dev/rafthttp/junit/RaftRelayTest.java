@@ -18,7 +18,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.Stubs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -96,7 +96,7 @@ class RaftRelayTest {
 
     /** A test that has passed, or failed for a reason. */
     private static ExtensionContext after(@Nullable Throwable failure) {
-        return Doing.as(ExtensionContext.class, (method, given) -> {
+        return Stubs.of(ExtensionContext.class, (method, given) -> {
             assertThat(method).isEqualTo("getExecutionException");
             return Optional.ofNullable(failure);
         });

@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -54,7 +54,7 @@ public class BlockDecoderFuzzTest {
         }
         boolean hasChecksums = input[0] % 2 != 0;
         byte[] stream = Arrays.copyOfRange(input, 1, input.length);
-        assertThat(decode(hasChecksums, Pieces.of(stream), true))
+        assertThat(decode(hasChecksums, RandomChunks.of(stream), true))
                 .isEqualTo(decode(hasChecksums, List.of(stream), false));
     }
 

@@ -10,7 +10,7 @@ import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -115,7 +115,7 @@ final class FuzzedStream {
                 sink.linkHeartbeat();
             }
         };
-        for (byte[] piece : Pieces.of(input)) {
+        for (byte[] piece : RandomChunks.of(input)) {
             ByteBuffer in = ByteBuffer.wrap(piece);
             while (in.hasRemaining()) {
                 decoder.decode(in, holding);

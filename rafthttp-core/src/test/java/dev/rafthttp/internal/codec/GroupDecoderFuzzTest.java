@@ -10,7 +10,7 @@ import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ public class GroupDecoderFuzzTest {
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, 2 * FuzzedStream.ALLOCATED_PER_BYTE, bytes -> {
             for (boolean isMsgApp : List.of(true, false)) {
-                assertThat(decode(isMsgApp, Pieces.of(bytes))).isEqualTo(decode(isMsgApp, List.of(bytes)));
+                assertThat(decode(isMsgApp, RandomChunks.of(bytes))).isEqualTo(decode(isMsgApp, List.of(bytes)));
             }
         });
     }

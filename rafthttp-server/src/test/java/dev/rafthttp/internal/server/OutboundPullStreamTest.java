@@ -3,7 +3,7 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.internal.peer.StreamSink;
-import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.Stubs;
 import jakarta.servlet.AsyncContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,8 +18,8 @@ class OutboundPullStreamTest {
     private Runnable atTheCut = () -> {};
     private Runnable inTheWrite = () -> {};
     private final OutboundPullStream stream = new OutboundPullStream(
-            Doing.as(AsyncContext.class, (method, given) -> events.add(method)),
-            Doing.as(Response.class, (method, given) -> {
+            Stubs.of(AsyncContext.class, (method, given) -> events.add(method)),
+            Stubs.of(Response.class, (method, given) -> {
                 inTheWrite.run();
                 return null;
             }),

@@ -18,9 +18,9 @@ import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
+import dev.rafthttp.testkit.Stubs;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -111,7 +111,7 @@ public class PostFuzzTest {
         void check() {
             PROCESSED.clear();
             checkHeadersOfStream();
-            HttpServletRequest request = Doing.as(HttpServletRequest.class, this::responseOfRequest);
+            HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::responseOfRequest);
             try {
                 GUARD.checkCluster(request);
                 Optional<Peer> sender = GUARD.postSender(request);
@@ -134,7 +134,7 @@ public class PostFuzzTest {
         }
 
         private void checkHeadersOfStream() {
-            HttpServletRequest request = Doing.as(HttpServletRequest.class, this::responseOfRequest);
+            HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::responseOfRequest);
             try {
                 assertThat(GUARD.streamSender(headers.get("X-Server-From"), request))
                         .isSameAs(KNOWN);
@@ -148,12 +148,12 @@ public class PostFuzzTest {
                     ENVIRONMENT,
                     GUARD,
                     sender,
-                    Doing.as(AsyncContext.class, this::responseOfExchange),
+                    Stubs.of(AsyncContext.class, this::responseOfExchange),
                     CHANNEL.getConnectionMetaData(),
                     BUDGET.open(),
                     body.length);
             try {
-                for (byte[] piece : Pieces.of(body)) {
+                for (byte[] piece : RandomChunks.of(body)) {
                     if (piece.length > 0) {
                         post.bytes(ByteBuffer.wrap(piece));
                     }
@@ -174,8 +174,8 @@ public class PostFuzzTest {
 
         private Object responseOfExchange(String method, Object[] given) {
             return switch (method) {
-                case "getRequest" -> Doing.as(HttpServletRequest.class, this::responseOfRequest);
-                case "getResponse" -> Doing.as(HttpServletResponse.class, this::responseOfResponse);
+                case "getRequest" -> Stubs.of(HttpServletRequest.class, this::responseOfRequest);
+                case "getResponse" -> Stubs.of(HttpServletResponse.class, this::responseOfResponse);
                 case "complete" -> {
                     completions++;
                     yield null;
@@ -217,7 +217,7 @@ public class PostFuzzTest {
                 TestConfig.of(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
                         .maxPostBytes(LIMIT)
                         .build(),
-                Doing.as(RaftCallback.class, (method, given) -> switch (method) {
+                Stubs.of(RaftCallback.class, (method, given) -> switch (method) {
                     case "process" -> {
                         PROCESSED.add((Message) given[0]);
                         yield RaftCallback.TAKEN;
@@ -225,7 +225,7 @@ public class PostFuzzTest {
                     case "isIdRemoved" -> given[0].equals(REMOVED);
                     default -> throw new AssertionError(method);
                 }),
-                Doing.as(
+                Stubs.of(
                         Scheduler.class,
                         (method, given) -> method.equals("nanoTime") ? (Object) 0L : (Scheduler.Cancellable) () -> {}),
                 Runnable::run,
@@ -236,7 +236,7 @@ public class PostFuzzTest {
     }
 
     private static PeerRegistry registry() {
-        return Doing.as(PeerRegistry.class, (method, given) -> switch (method) {
+        return Stubs.of(PeerRegistry.class, (method, given) -> switch (method) {
             case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(given[0]));
             case "isRunning" -> true;
             case "introduced" -> null;
@@ -246,22 +246,22 @@ public class PostFuzzTest {
 
     /** What {@link Exchanges} finds beneath a servlet's request: a connection that stays, and writes that succeed at once. */
     private static ServletChannel channel() {
-        EndPoint endPoint = Doing.as(EndPoint.class, (method, given) -> {
+        EndPoint endPoint = Stubs.of(EndPoint.class, (method, given) -> {
             throw new AssertionError("the connection is to stay: " + method);
         });
-        Connection connection = Doing.as(Connection.class, (method, given) -> endPoint);
-        ConnectionMetaData metaData = Doing.as(ConnectionMetaData.class, (method, given) -> switch (method) {
+        Connection connection = Stubs.of(Connection.class, (method, given) -> endPoint);
+        ConnectionMetaData metaData = Stubs.of(ConnectionMetaData.class, (method, given) -> switch (method) {
             case "getConnection" -> connection;
             case "getHttpVersion" -> HttpVersion.HTTP_1_1;
             case "getHttpConfiguration" -> new HttpConfiguration();
             default -> null;
         });
-        Request request = Doing.as(Request.class, (method, given) -> switch (method) {
+        Request request = Stubs.of(Request.class, (method, given) -> switch (method) {
             case "getConnectionMetaData" -> metaData;
             case "getHttpURI" -> HttpURI.from("/raft");
             default -> null;
         });
-        Response response = Doing.as(Response.class, (method, given) -> {
+        Response response = Stubs.of(Response.class, (method, given) -> {
             if (method.equals("write")) {
                 ((Callback) given[2]).succeeded();
             }

@@ -9,7 +9,7 @@ import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,7 +41,7 @@ public class SnapshotBodyFuzzTest {
     private static void check(byte[] input) {
         MemoryBudget budget = new MemoryBudget(BUDGET);
         SnapshotBody body = new SnapshotBody(
-                new SequenceInputStream(Collections.enumeration(Pieces.of(input).stream()
+                new SequenceInputStream(Collections.enumeration(RandomChunks.of(input).stream()
                         .map(piece -> (InputStream) new ByteArrayInputStream(piece))
                         .toList())),
                 new MinDataRate(AccessLimits.OF_JVM, () -> 0));

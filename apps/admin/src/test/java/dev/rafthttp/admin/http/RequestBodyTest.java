@@ -2,8 +2,8 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.ManualExecutor;
+import dev.rafthttp.testkit.Stubs;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class RequestBodyTest {
     private final Queue<Content.Chunk> arrived = new ArrayDeque<>();
     private final ManualExecutor pool = new ManualExecutor();
-    private final ThreadPool threads = Doing.as(ThreadPool.class, (method, given) -> {
+    private final ThreadPool threads = Stubs.of(ThreadPool.class, (method, given) -> {
         pool.execute((Runnable) given[0]);
         return null;
     });
@@ -58,14 +58,14 @@ class RequestBodyTest {
         return switch (method) {
             case "read" -> arrived.poll();
             case "demand" -> demands.add((Runnable) given[0]);
-            case "getComponents" -> Doing.as(Components.class, (name, none) -> threads);
+            case "getComponents" -> Stubs.of(Components.class, (name, none) -> threads);
             default -> throw new AssertionError(method);
         };
     }
 
     @Test
     void shouldLeaveTheSelectorAfterItsTurnWhenThePiecesHaveOneByteEach() {
-        new RequestBody(Doing.as(Request.class, this::respond), counted).run();
+        new RequestBody(Stubs.of(Request.class, this::respond), counted).run();
         for (int i = 0; i < 1_000; i++) {
             arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
         }
@@ -79,7 +79,7 @@ class RequestBodyTest {
 
     @Test
     void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage() {
-        new RequestBody(Doing.as(Request.class, this::respond), counted).run();
+        new RequestBody(Stubs.of(Request.class, this::respond), counted).run();
         counted.due = 1 << 20;
         arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
 

@@ -3,8 +3,8 @@ package dev.rafthttp.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
+import dev.rafthttp.testkit.Stubs;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpFields;
@@ -40,7 +40,7 @@ public class RequestHeadersFuzzTest {
                 headers.add(line.substring(0, colon), line.substring(colon + 1).strip());
             }
         });
-        Request request = Doing.as(Request.class, (method, given) -> headers);
+        Request request = Stubs.of(Request.class, (method, given) -> headers);
 
         Optional<String> accepted = Accepted.of(request, FRAMES, JSON);
         accepted.ifPresent(type -> assertThat(type).isIn(FRAMES, JSON));

@@ -15,9 +15,9 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
+import dev.rafthttp.testkit.Stubs;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -68,14 +68,14 @@ public class PostInspectorFuzzTest {
 
         Post(byte[] input) {
             this.input = input;
-            this.pieces = Pieces.of(input).iterator();
+            this.pieces = RandomChunks.of(input).iterator();
         }
 
         void check() {
             List<ByteString> onward = new ArrayList<>();
             INSPECTOR.collect(
-                    Doing.as(Request.class, this::responseOfRequest),
-                    Doing.as(Response.class, this::responseOfResponse),
+                    Stubs.of(Request.class, this::responseOfRequest),
+                    Stubs.of(Response.class, this::responseOfResponse),
                     Callback.from(() -> responses++),
                     true,
                     () -> {},
@@ -87,7 +87,7 @@ public class PostInspectorFuzzTest {
                 assertThat(statuses.get(0)).isIn(400, 403, 404, 412, 413, 503);
             } else {
                 Request collected =
-                        new CollectedRequest(Doing.as(Request.class, this::responseOfRequest), onward.get(0), false);
+                        new CollectedRequest(Stubs.of(Request.class, this::responseOfRequest), onward.get(0), false);
                 assertThat(collected.getLength()).isEqualTo(input.length);
                 assertThat(bytes(collected)).isEqualTo(input);
                 assertThat(message().getTo()).isEqualTo(PROXIED.value());
@@ -126,13 +126,13 @@ public class PostInspectorFuzzTest {
                 case "getAttribute" -> attributes.get((String) given[0]);
                 case "removeAttribute" -> attributes.remove((String) given[0]);
                 case "addHttpStreamWrapper" -> {
-                    HttpStream stream = Doing.as(HttpStream.class, (ignored, none) -> null);
+                    HttpStream stream = Stubs.of(HttpStream.class, (ignored, none) -> null);
                     @SuppressWarnings("unchecked")
                     HttpStream wrapped = ((Function<HttpStream, HttpStream>) given[0]).apply(stream);
                     yield atEnd.add(wrapped::succeeded);
                 }
                 case "getConnectionMetaData" -> NoConnection.META_DATA;
-                case "getComponents" -> Doing.as(Components.class, (ignored, none) -> null);
+                case "getComponents" -> Stubs.of(Components.class, (ignored, none) -> null);
                 default -> throw new AssertionError(method);
             };
         }

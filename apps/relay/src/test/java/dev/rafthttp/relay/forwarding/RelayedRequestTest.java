@@ -3,7 +3,7 @@ package dev.rafthttp.relay.forwarding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.testkit.Doing;
+import dev.rafthttp.testkit.Stubs;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class RelayedRequestTest {
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> mayReturn = new CompletableFuture<>();
-    private final RelayedRequest request = new RelayedRequest(Doing.as(Request.class, (method, given) -> {
+    private final RelayedRequest request = new RelayedRequest(Stubs.of(Request.class, (method, given) -> {
         if (method.equals("getHeaders")) {
             return HttpFields.EMPTY;
         }

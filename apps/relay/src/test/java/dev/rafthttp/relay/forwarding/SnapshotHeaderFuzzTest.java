@@ -8,7 +8,7 @@ import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ public class SnapshotHeaderFuzzTest {
         private final Iterator<byte[]> pieces;
 
         Body(byte[] input) {
-            pieces = Pieces.of(input).iterator();
+            pieces = RandomChunks.of(input).iterator();
         }
 
         @Override

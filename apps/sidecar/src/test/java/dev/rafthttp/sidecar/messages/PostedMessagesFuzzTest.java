@@ -18,9 +18,9 @@ import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.testkit.Cost;
-import dev.rafthttp.testkit.Doing;
 import dev.rafthttp.testkit.FuzzCorpus;
-import dev.rafthttp.testkit.Pieces;
+import dev.rafthttp.testkit.RandomChunks;
+import dev.rafthttp.testkit.Stubs;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -74,7 +74,7 @@ public class PostedMessagesFuzzTest {
 
     private static void check(byte[] input, Function<PostedMessages, RequestBody.Sink> format) {
         Outcome whole = post(List.of(input), format);
-        Outcome cut = post(Pieces.of(input), format);
+        Outcome cut = post(RandomChunks.of(input), format);
         if (!whole.isLike(cut)) {
             throw new AssertionError("whole: " + whole + "\ncut: " + cut);
         }
@@ -88,7 +88,7 @@ public class PostedMessagesFuzzTest {
         List<Integer> statuses = new ArrayList<>();
         List<String> responses = new ArrayList<>();
         HttpFields.Mutable headers = HttpFields.build();
-        Response response = Doing.as(Response.class, (method, given) -> {
+        Response response = Stubs.of(Response.class, (method, given) -> {
             switch (method) {
                 case "setStatus" -> statuses.add((Integer) given[0]);
                 case "getHeaders" -> {
@@ -122,10 +122,10 @@ public class PostedMessagesFuzzTest {
     }
 
     private static Request request() {
-        Scheduler scheduler = Doing.as(Scheduler.class, (method, given) -> (Scheduler.Task) () -> true);
+        Scheduler scheduler = Stubs.of(Scheduler.class, (method, given) -> (Scheduler.Task) () -> true);
         Components components =
-                Doing.as(Components.class, (method, given) -> method.equals("getScheduler") ? scheduler : null);
-        return Doing.as(Request.class, (method, given) -> switch (method) {
+                Stubs.of(Components.class, (method, given) -> method.equals("getScheduler") ? scheduler : null);
+        return Stubs.of(Request.class, (method, given) -> switch (method) {
             case "getHeaders" -> HttpFields.EMPTY;
             case "getComponents" -> components;
             case "getConnectionMetaData" -> NoConnection.META_DATA;
@@ -135,7 +135,7 @@ public class PostedMessagesFuzzTest {
 
     private static Outgoing outgoing() {
         Peers peers = new Peers(
-                Doing.as(RaftTransport.class, (method, given) -> null),
+                Stubs.of(RaftTransport.class, (method, given) -> null),
                 NODE,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
@@ -144,7 +144,7 @@ public class PostedMessagesFuzzTest {
                 Path.of("no-such-folder"),
                 1);
         StreamControl streams =
-                Doing.as(StreamControl.class, (method, given) -> method.equals("flush") || OFFERED.add(given[0]));
+                Stubs.of(StreamControl.class, (method, given) -> method.equals("flush") || OFFERED.add(given[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
         return new Outgoing(NODE, peers, streams, events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
     }

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** Cuts the inputs of fuzz targets as a network might; the same input is always cut in the same way. */
-public final class Pieces {
+public final class RandomChunks {
     /** Most pieces are shorter than the length of a frame, so that everything is cut. */
     private static final int FEW_BYTES = 12;
 
-    private Pieces() {}
+    private RandomChunks() {}
 
     /** The pieces of an input, in order; some are empty. */
     public static List<byte[]> of(byte[] input) {
